@@ -43,7 +43,7 @@ public sealed class Coordination : IAsyncDisposable
         string id = Chance.Hex(16);
         SessionKeeper sessions = Own(new SessionKeeper(options, clock, logs));
         var store = new StoreCalls(sessions, options, clock);
-        CommitLanes lanes = Own(new CommitLanes(sessions, options, id, clock, logs));
+        GroupCommitters lanes = Own(new GroupCommitters(sessions, options, id, clock, logs));
         var reads = new SharedReads(StoreLimits.BodiesAtOnce(options));
         var shares = new StoreShares(lanes, store, options, clock);
         Services = new RecipeServices
@@ -60,7 +60,7 @@ public sealed class Coordination : IAsyncDisposable
             Shares = shares,
             Others = new OtherLanes(store, options, id),
             Calls = Own(new GuaranteedCalls(clock)),
-            Keyed = new KeyedCalls(store, shares, options, clock),
+            Keyed = new IdempotentRequests(store, shares, options, clock),
             Leases = Own(new LeaseObserver(sessions, store, options, clock, logs.CreateLogger<LeaseObserver>())),
             Presence = new Presence(store, reads, options, clock),
             Sweeps = new Sweeps(logs.CreateLogger<Sweeps>()),
@@ -76,10 +76,10 @@ public sealed class Coordination : IAsyncDisposable
         Semaphores = new Semaphores(Held, Own(new OpenFeeds<SemaphoreEvent>(Services)));
         Groups = new Groups(Held, Own(new OpenFeeds<GroupEvent>(Services)), Own(new OpenFeeds<GroupEvent>(Services)));
         Barriers = new Barriers(Services, Own(new OpenFeeds<BarrierEvent>(Services)));
-        Once = new Once(Held, Own(new OpenFeeds<RegisterEvent>(Services)));
-        Counters = new Counters(Services, Own(new OpenFeeds<RegisterEvent>(Services)));
-        Configuration = new Configuration(Held, Own(new OpenFeeds<RegisterEvent>(Services)), Own(new OpenFeeds<ConfigEvent>(Services)));
-        RateLimits = new RateLimits(Services, Own(new OpenFeeds<RegisterEvent>(Services)));
+        Once = new Once(Held, Own(new OpenFeeds<DocumentEvent>(Services)));
+        Counters = new Counters(Services, Own(new OpenFeeds<DocumentEvent>(Services)));
+        Configuration = new Configuration(Held, Own(new OpenFeeds<DocumentEvent>(Services)), Own(new OpenFeeds<ConfigEvent>(Services)));
+        RateLimits = new RateLimits(Services, Own(new OpenFeeds<DocumentEvent>(Services)));
         Fences = new Fences(Services);
         Queues = new Queues(Queueing);
         Schedules = new Schedules(Services, Queues);

@@ -29,7 +29,7 @@ internal record RecipeServices
     internal required SharedReads Reads { get; init; }
 
     /// <summary>Changes.</summary>
-    internal required CommitLanes Lanes { get; init; }
+    internal required GroupCommitters Lanes { get; init; }
 
     /// <summary>What each caller has stored.</summary>
     internal required StoreShares Shares { get; init; }
@@ -40,7 +40,7 @@ internal record RecipeServices
     internal required GuaranteedCalls Calls { get; init; }
 
     /// <summary>Requests under keys.</summary>
-    internal required KeyedCalls Keyed { get; init; }
+    internal required IdempotentRequests Keyed { get; init; }
 
     internal required LeaseObserver Leases { get; init; }
 

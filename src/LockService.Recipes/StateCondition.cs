@@ -10,7 +10,7 @@ public sealed record StateCondition(bool? Exists = null, IReadOnlyList<long>? Ve
     /// <summary>No condition.</summary>
     public static StateCondition None { get; } = new();
 
-    internal bool HoldsFor<T>(RegisterNode<T> register) => HoldsFor(register.Content is not null, register.Zxid);
+    internal bool HoldsFor<T>(DocumentNode<T> document) => HoldsFor(document.Content is not null, document.Zxid);
 
     /// <param name="exists">Whether there is such a state.</param>
     /// <param name="version">Its version; null if nothing can name that yet.</param>

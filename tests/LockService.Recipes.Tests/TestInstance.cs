@@ -47,13 +47,13 @@ internal sealed class TestInstance : IAsyncDisposable
 
     internal StoreCalls Store => _instance.Services.Store;
 
-    internal CommitLanes Lanes => _instance.Services.Lanes;
+    internal GroupCommitters Lanes => _instance.Services.Lanes;
 
     internal QueueServices QueueServices => _instance.Queueing;
 
     internal LeaseServices Held => _instance.Held;
 
-    internal KeyedCalls Keyed => _instance.Services.Keyed;
+    internal IdempotentRequests Keyed => _instance.Services.Keyed;
 
     internal Locks Locks => _instance.Locks;
 
@@ -119,7 +119,7 @@ internal sealed class TestInstance : IAsyncDisposable
     /// <summary>The instance begins to shut down.</summary>
     internal void Drain() => _instance.Drain();
 
-    internal Task<CommitResult> CommitAsync(CommitUnit unit, CancellationToken cancellation = default) =>
+    internal Task<CommitResult> CommitAsync(AtomicWrite unit, CancellationToken cancellation = default) =>
         Lanes.CommitAsync(unit, Lanes.NewDeadline(), cancellation);
 
     /// <summary>Ends the instance's session from outside; it opens another one by itself.</summary>

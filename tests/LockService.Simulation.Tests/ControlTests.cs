@@ -60,7 +60,7 @@ public sealed class ControlTests(ITestOutputHelper output)
     }
 
     /// <summary>The mutants that only the simulation has, and what clients are to do; null for anything.</summary>
-    private static IEnumerable<(Mutant Mutant, string? Play)> Own => [.. RareMutants.All, .. RegisterMutants.All];
+    private static IEnumerable<(Mutant Mutant, string? Play)> Own => [.. RareMutants.All, .. DocumentMutants.All];
 
     private static IEnumerable<(Mutant Mutant, string? Play)> Wanted()
     {

@@ -26,7 +26,7 @@ internal static class RareMutants
             Edits =
             [
                 new(
-                    "src/LockService.Recipes/Store/Idempotency/KeyedCalls.cs",
+                    "src/LockService.Recipes/Store/Idempotency/IdempotentRequests.cs",
                     "                    outcome = await FindInSyncAsync(record, deadline).ConfigureAwait(false);\n                    if (outcome is null && !record.Collided)",
                     "                    outcome = record.Collided ? await FindInSyncAsync(record, deadline).ConfigureAwait(false) : null;\n                    if (outcome is null && !record.Collided)"),
             ],
@@ -53,7 +53,7 @@ internal static class RareMutants
             Name = "looked-at-in-an-earlier-life",
             Guard = "What a change of several queues only looked at must be the same queue still, and not one that has come to the same version.",
             Checker = "log",
-            Edits = [new("src/LockService.Recipes/Engine/BorrowedRegister.cs", "kind.Dependents?.AddTo(unit, Resource, _written, _written);", "")],
+            Edits = [new("src/LockService.Recipes/Engine/DocumentParticipant.cs", "kind.Dependents?.AddTo(unit, Resource, _written, _written);", "")],
         },
         "multiLocks"),
     ];

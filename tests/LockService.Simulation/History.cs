@@ -143,7 +143,7 @@ internal sealed class History
     /// <summary>Those who are written down at barriers.</summary>
     private IEnumerable<string> Attendants() =>
         Read().Find($"{_cluster.Options.Root}/barriers") is { } parent
-            ? ChildrenOf(parent).Where(barrier => Gathering.Parse(barrier.Data) is { IsEmpty: false }).Select(barrier => barrier.Path)
+            ? ChildrenOf(parent).Where(barrier => BarrierDocument.Parse(barrier.Data) is { IsEmpty: false }).Select(barrier => barrier.Path)
             : [];
 
     private string[] Ephemeral()

@@ -82,7 +82,7 @@ internal static class ElectionEndpoints
     /// </remarks>
     private static async Task<NoContent> DeposeAsync(NameInPath path, ReasonInQuery reason, KeyInHeader key, Coordination coordination, HttpContext context)
     {
-        await coordination.Elections.DeposeAsync(path.Name, new BreakOptions { Caller = CallerAddress.NameOf(context), Reason = reason.Reason, Key = key.Request });
+        await coordination.Elections.DeposeAsync(path.Name, new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = reason.Reason, Key = key.Request });
         return TypedResults.NoContent();
     }
 

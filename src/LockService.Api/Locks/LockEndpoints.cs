@@ -21,7 +21,7 @@ internal static class LockEndpoints
         locks.MapPost("/{name}/release", ReleaseAsync).WithName("releaseLock").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
         locks.MapPost("/{name}/verify", VerifyAsync).WithName("verifyLock").WithPermission("locks", Verb.Read).WithProblems(ProblemKind.TooLarge, ProblemKind.UnsupportedMediaType);
         locks.MapRead("/{name}", GetAsync).WithName("getLock");
-        locks.MapDelete("/{name}", BreakAsync).WithName("forceReleaseLock").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys();
+        locks.MapDelete("/{name}", ForceReleaseAsync).WithName("forceReleaseLock").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys();
         locks.MapGet("/{name}/events", ListenAsync).WithName("listenToLock").WithProblems(ProblemKind.TooManyWaiters);
         routes.MapGroup("/v1/waits").WithTags("Locks").WithMetadata(LockExamples.All).WithStoreProblems().WithPermission("locks")
             .MapRead("", GetWaitsAsync).WithName("getWaits");
@@ -142,11 +142,11 @@ internal static class LockEndpoints
     /// stay, and the next one gets the lock, after the lease's own `lockDelayMs` if it has one. Also answered with 204 if nobody held it. Who
     /// did it, and why, is logged.
     /// </remarks>
-    private static async Task<NoContent> BreakAsync(
+    private static async Task<NoContent> ForceReleaseAsync(
         NameInPath path, ReasonInQuery reason, KeyInHeader key, Coordination coordination, HttpContext context)
     {
-        var options = new BreakOptions { Caller = CallerAddress.NameOf(context), Reason = reason.Reason, Key = key.Request };
-        await coordination.Locks.BreakAsync(path.Name, options);
+        var options = new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = reason.Reason, Key = key.Request };
+        await coordination.Locks.ForceReleaseAsync(path.Name, options);
         return TypedResults.NoContent();
     }
 

@@ -81,7 +81,7 @@ internal static class OnceEndpoints
     private static async Task<NoContent> RemoveAsync(
         NameInPath path, ReasonInQuery reason, KeyInHeader key, Coordination coordination, HttpContext context, CancellationToken cancellation)
     {
-        var options = new BreakOptions { Caller = CallerAddress.NameOf(context), Reason = reason.Reason, Key = key.Request };
+        var options = new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = reason.Reason, Key = key.Request };
         await coordination.Once.RemoveAsync(path.Name, options, cancellation);
         return TypedResults.NoContent();
     }

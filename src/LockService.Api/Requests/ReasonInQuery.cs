@@ -22,7 +22,7 @@ internal readonly record struct ReasonInQuery(string? Reason) : IEndpointParamet
         }
 
         var errors = new RequestErrors();
-        errors.RequireText(Parameter, values[0] ?? "", BreakOptions.MaxReasonLength);
+        errors.RequireText(Parameter, values[0] ?? "", ForceReleaseOptions.MaxReasonLength);
         if (values.Count > 1)
         {
             errors.Add(Parameter, "is given more than once.");
@@ -37,7 +37,7 @@ internal readonly record struct ReasonInQuery(string? Reason) : IEndpointParamet
         ParameterLocation.Query,
         Parameter,
         "Why, for the log.",
-        new() { Type = JsonSchemaType.String, MinLength = 1, MaxLength = BreakOptions.MaxReasonLength, Pattern = LeaseIds.Pattern });
+        new() { Type = JsonSchemaType.String, MinLength = 1, MaxLength = ForceReleaseOptions.MaxReasonLength, Pattern = LeaseIds.Pattern });
 }
 
 internal static class ReasonInQueryExtensions

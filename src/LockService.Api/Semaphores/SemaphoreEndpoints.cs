@@ -107,7 +107,7 @@ internal static class SemaphoreEndpoints
     private static async Task<Results<NoContent, SemaphoreNotFound, SemaphoreInUse, SemaphoreChanged>> RemoveAsync(
         NameInPath path, ForceInQuery force, Preconditions conditions, KeyInHeader key, Coordination coordination, HttpContext context)
     {
-        BreakOptions? forced = force.IsForced ? new BreakOptions { Caller = CallerAddress.NameOf(context), Reason = "the semaphore is removed" } : null;
+        ForceReleaseOptions? forced = force.IsForced ? new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = "the semaphore is removed" } : null;
         return await coordination.Semaphores.RemoveAsync(path.Name, forced, conditions.ToCondition(), key.Request) switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),

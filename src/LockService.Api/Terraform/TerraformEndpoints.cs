@@ -102,7 +102,7 @@ internal static class TerraformEndpoints
         {
             // That is "force-unlock", which does not pass on the ID that it was told.
             AccessCheck.Require(context, Verb.Admin, "locks", name);
-            await coordination.Locks.BreakAsync(name, new BreakOptions { Caller = CallerAddress.NameOf(context), Reason = "force-unlock" });
+            await coordination.Locks.ForceReleaseAsync(name, new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = "force-unlock" });
             return TypedResults.Ok();
         }
 

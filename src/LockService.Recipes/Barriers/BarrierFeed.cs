@@ -4,7 +4,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes;
 
 /// <summary>
-/// What happens at a barrier. Its register tells who is there now, and how many generations have ended; what became of those is read, so that none is missed
+/// What happens at a barrier. Its document tells who is there now, and how many generations have ended; what became of those is read, so that none is missed
 /// however fast they follow each other. Used by one thread at a time.
 /// </summary>
 internal sealed class BarrierFeed(BarrierServices services, string barrier, string path) : Feed<BarrierEvent>(services, path)
@@ -13,8 +13,8 @@ internal sealed class BarrierFeed(BarrierServices services, string barrier, stri
     private const int MaxMissed = 100;
 
     /// <summary>What listeners were told last; null for nobody and nothing.</summary>
-    private Gathering? _told;
-    private GatheringEnd?[] _endings = [];
+    private BarrierDocument? _told;
+    private GenerationEnd?[] _endings = [];
 
     protected override BarrierEvent Resync => new(BarrierEventType.Resync, barrier);
 
@@ -29,14 +29,14 @@ internal sealed class BarrierFeed(BarrierServices services, string barrier, stri
             // A barrier that was forgotten begins with turn 0 of another life.
             long first = _told?.Life == present.Life ? _told.Turn : 0;
             int missed = (int)Math.Clamp(present.Turn - first, 0, MaxMissed + 1);
-            IEnumerable<string> ids = Enumerable.Range(0, missed).Select(i => Gathering.IdOf(present.Life, first + i));
+            IEnumerable<string> ids = Enumerable.Range(0, missed).Select(i => BarrierDocument.IdOf(present.Life, first + i));
             _endings = missed > MaxMissed ? [null] : await services.Endings.FindAsync(client, barrier, ids, cancellation).ConfigureAwait(false);
         }
     }
 
     protected override void TakeIn(WatchEventType type, string name, IReadOnlyDictionary<string, NodeData> nodes)
     {
-        foreach (GatheringEnd? ending in _endings)
+        foreach (GenerationEnd? ending in _endings)
         {
             if (ending is null)
             {
@@ -45,12 +45,12 @@ internal sealed class BarrierFeed(BarrierServices services, string barrier, stri
                 continue;
             }
 
-            TellAttendants(ending.Gathering);
-            Log.Append(new BarrierEvent(ending.Gathering.IsBroken ? BarrierEventType.Broken : BarrierEventType.Opened, barrier)
+            TellAttendants(ending.BarrierDocument);
+            Log.Append(new BarrierEvent(ending.BarrierDocument.IsBroken ? BarrierEventType.Broken : BarrierEventType.Opened, barrier)
             {
                 Generation = BarrierGeneration.Of(barrier, ending),
             });
-            _told = ending.Gathering.Next();
+            _told = ending.BarrierDocument.Next();
         }
 
         _endings = [];
@@ -64,7 +64,7 @@ internal sealed class BarrierFeed(BarrierServices services, string barrier, stri
     protected override TimeSpan? TellWhatIsDue() => null;
 
     /// <summary>Tells who has come to a generation, and who has left it, since listeners were told of it.</summary>
-    private void TellAttendants(Gathering now)
+    private void TellAttendants(BarrierDocument now)
     {
         IReadOnlyList<string> before = _told?.Id == now.Id ? _told.Names : [];
         Tell(BarrierEventType.Left, before.Except(now.Names));
@@ -79,6 +79,6 @@ internal sealed class BarrierFeed(BarrierServices services, string barrier, stri
         }
     }
 
-    private static Gathering? Present(IReadOnlyDictionary<string, NodeData> nodes) =>
-        nodes.GetValueOrDefault("") is { } node ? Gathering.Parse(node.Data) : null;
+    private static BarrierDocument? Present(IReadOnlyDictionary<string, NodeData> nodes) =>
+        nodes.GetValueOrDefault("") is { } node ? BarrierDocument.Parse(node.Data) : null;
 }

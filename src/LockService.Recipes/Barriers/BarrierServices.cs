@@ -10,13 +10,13 @@ internal sealed record BarrierServices : RecipeServices
     internal BarrierServices(RecipeServices common)
         : base(common)
     {
-        Registers = new RegisterDirectory<Gathering?, GatheringStep>(GatheringKind.Instance, this);
+        Documents = new DocumentDirectory<BarrierDocument?, BarrierStep>(BarrierKind.Instance, this);
         Endings = new Endings(this);
         Seats = new WaiterSeats(Options.MaxWaiters);
     }
 
     /// <summary>Who is at which barrier.</summary>
-    internal RegisterDirectory<Gathering?, GatheringStep> Registers { get; }
+    internal DocumentDirectory<BarrierDocument?, BarrierStep> Documents { get; }
 
     internal Endings Endings { get; }
 
@@ -25,14 +25,14 @@ internal sealed record BarrierServices : RecipeServices
 
     /// <summary>Leaves out those whose places are gone.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
-    internal async Task<Gathering> WithoutGoneAsync(Gathering gathering, Deadline deadline)
+    internal async Task<BarrierDocument> WithoutGoneAsync(BarrierDocument document, Deadline deadline)
     {
-        if (gathering.Callers.All(caller => Presence.IsThere(caller.Place)))
+        if (document.Callers.All(caller => Presence.IsThere(caller.Place)))
         {
-            return gathering;
+            return document;
         }
 
         IReadOnlySet<string> places = await Presence.LookAsync(deadline).ConfigureAwait(false);
-        return gathering.Without(caller => !places.Contains(caller.Place));
+        return document.Without(caller => !places.Contains(caller.Place));
     }
 }

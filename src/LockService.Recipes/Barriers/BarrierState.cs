@@ -7,8 +7,8 @@ namespace LockService.Recipes;
 /// <param name="Participants">In the order of their arrival.</param>
 public sealed record BarrierGeneration(string Name, long Generation, int Parties, IReadOnlyList<BarrierParticipant> Participants)
 {
-    internal static BarrierGeneration Of(string name, GatheringEnd ending) =>
-        new(name, ending.Zxid, ending.Gathering.Parties, BarrierParticipant.Of(ending.Gathering));
+    internal static BarrierGeneration Of(string name, GenerationEnd ending) =>
+        new(name, ending.Zxid, ending.BarrierDocument.Parties, BarrierParticipant.Of(ending.BarrierDocument));
 }
 
 /// <summary>A participant.</summary>
@@ -16,8 +16,8 @@ public sealed record BarrierGeneration(string Name, long Generation, int Parties
 /// <param name="Data">What the others are to see, as JSON.</param>
 public sealed record BarrierParticipant(string Participant, ReadOnlyMemory<byte> Data)
 {
-    internal static IReadOnlyList<BarrierParticipant> Of(Gathering gathering) =>
-        [.. gathering.Attendants.Select(attendant => new BarrierParticipant(attendant.Participant, attendant.Data))];
+    internal static IReadOnlyList<BarrierParticipant> Of(BarrierDocument document) =>
+        [.. document.Attendants.Select(attendant => new BarrierParticipant(attendant.Participant, attendant.Data))];
 }
 
 /// <summary>Who is at a barrier.</summary>
@@ -27,8 +27,8 @@ public sealed record BarrierParticipant(string Participant, ReadOnlyMemory<byte>
 /// <param name="Participants">In the order of their arrival.</param>
 public sealed record BarrierState(string Name, long? Generation, int? Parties, IReadOnlyList<BarrierParticipant> Participants)
 {
-    internal static BarrierState Of(string name, Gathering gathering, long? last) =>
-        new(name, last, gathering.IsEmpty ? null : gathering.Parties, BarrierParticipant.Of(gathering));
+    internal static BarrierState Of(string name, BarrierDocument document, long? last) =>
+        new(name, last, document.IsEmpty ? null : document.Parties, BarrierParticipant.Of(document));
 }
 
 /// <summary>Something that happened at a barrier.</summary>

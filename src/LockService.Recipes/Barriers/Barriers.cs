@@ -13,12 +13,12 @@ namespace LockService.Recipes;
 /// &lt;root&gt;/places/&lt;name&gt;                            ephemeral; where callers of one instance wait
 /// &lt;root&gt;/idempotency/&lt;shard&gt;/&lt;generation&gt;       what became of a generation
 /// </code>
-/// A barrier is a register (<see cref="RegisterDirectory{T, TOutcome}"/>): whoever comes or leaves changes it on its version, so that there is an order.
+/// A barrier is a document (<see cref="DocumentDirectory{T, TOutcome}"/>): whoever comes or leaves changes it on its version, so that there is an order.
 /// 1. The caller writes itself down. It knows from then on which generation it is in.
 /// 2. The last one that was missing ends the generation in the same write, with the list of all who go on, and with the records of requests under keys.
 /// 3. The others watch for that end, which stays readable for as long as records are kept: also for callers who look when the next generation has ended.
 /// 4. Who leaves crosses themselves out. Before a generation ends, those are crossed out whose instance has died.
-/// <para>Lost connection: the register's line finds out what happened, and callers go on waiting. Expired session: they write themselves down again,
+/// <para>Lost connection: the document's line finds out what happened, and callers go on waiting. Expired session: they write themselves down again,
 /// unless their generation has ended. Cancelled caller: it is crossed out, or has gone through without being told.</para>
 /// <para>It does not promise that all hear of it at the same moment, nor that a participant is still alive when the others go on.</para>
 /// </remarks>
@@ -68,9 +68,9 @@ public sealed class Barriers
             async (record, deadline) =>
             {
                 using WaiterSeats.Seats seat = _services.Draining.IsCancellationRequested ? throw new DrainingException() : _services.Seats.Take(1);
-                return await new Attendance(_services, name, options, record).RunAsync(deadline, cancellation).ConfigureAwait(false);
+                return await new BarrierArrival(_services, name, options, record).RunAsync(deadline, cancellation).ConfigureAwait(false);
             },
-            async (outcome, deadline) => await _services.Endings.FindAsync(name, GatheringStep.Parse(outcome.Json).Generation, deadline).ConfigureAwait(false) is { } ending
+            async (outcome, deadline) => await _services.Endings.FindAsync(name, BarrierStep.Parse(outcome.Json).Generation, deadline).ConfigureAwait(false) is { } ending
                 ? (new ArriveResult.Through(BarrierGeneration.Of(name, ending)), true)
                 : throw new EffectUnknownException("The request was let through, but so long ago that nobody knows with whom."));
     }
@@ -90,7 +90,7 @@ public sealed class Barriers
     /// <inheritdoc cref="BreakAsync" path="/exception"/>
     public Task OpenAsync(string name, KeyedRequest? key) => EndAsync(name, key, seen => seen with { Parties = seen.Attendants.Count });
 
-    private Task<bool> EndAsync(string name, KeyedRequest? key, Func<Gathering, Gathering> end)
+    private Task<bool> EndAsync(string name, KeyedRequest? key, Func<BarrierDocument, BarrierDocument> end)
     {
         ResourceName.ThrowIfInvalid(name);
         return _services.Keyed.RunAsync(
@@ -98,16 +98,16 @@ public sealed class Barriers
             async (record, deadline) =>
             {
                 await _services.Endings.PrepareAsync(name, deadline).ConfigureAwait(false);
-                Gathering? before = (await _services.Registers.GetAsync(name, CancellationToken.None).ConfigureAwait(false)).Content;
+                BarrierDocument? before = (await _services.Documents.GetAsync(name, CancellationToken.None).ConfigureAwait(false)).Content;
                 HashSet<string> gone = GoneOf(before, await _services.Presence.LookAsync(deadline).ConfigureAwait(false));
-                var change = new RegisterChange<Gathering?, GatheringStep>(End, endsWrite: false, deadline, record);
-                await _services.Registers.ChangeAsync(name, change, CancellationToken.None).ConfigureAwait(false);
+                var change = new DocumentChange<BarrierDocument?, BarrierStep>(End, endsWrite: false, deadline, record);
+                await _services.Documents.ChangeAsync(name, change, CancellationToken.None).ConfigureAwait(false);
                 return true;
 
                 // Under a key it is recorded even if nobody is there: its repetition must not end the wait of those who come later.
-                Applied<Gathering?, GatheringStep> End(RegisterNode<Gathering?> register) => register.Content?.Without(caller => gone.Contains(caller.Place)) is { IsEmpty: false } seen
-                    ? new(true, seen.Next(), new GatheringStep(seen.Id)) { EndsWrite = true, Besides = unit => _services.Endings.AddTo(unit, name, end(seen)) }
-                    : new(record is not null, register.Content, default);
+                Applied<BarrierDocument?, BarrierStep> End(DocumentNode<BarrierDocument?> document) => document.Content?.Without(caller => gone.Contains(caller.Place)) is { IsEmpty: false } seen
+                    ? new(true, seen.Next(), new BarrierStep(seen.Id)) { EndsWrite = true, Besides = unit => _services.Endings.AddTo(unit, name, end(seen)) }
+                    : new(record is not null, document.Content, default);
             },
             _ => true);
     }
@@ -116,17 +116,17 @@ public sealed class Barriers
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
     public async Task<BarrierState> GetAsync(string name, CancellationToken cancellation)
     {
-        Gathering? gathering = (await _services.Registers.GetAsync(name, cancellation).ConfigureAwait(false)).Content;
-        if (gathering is null)
+        BarrierDocument? document = (await _services.Documents.GetAsync(name, cancellation).ConfigureAwait(false)).Content;
+        if (document is null)
         {
             return new BarrierState(name, null, null, []);
         }
 
         Deadline deadline = _services.Lanes.NewDeadline();
-        GatheringEnd? last = gathering.Turn == 0
+        GenerationEnd? last = document.Turn == 0
             ? null
-            : await _services.Endings.FindAsync(name, Gathering.IdOf(gathering.Life, gathering.Turn - 1), deadline).ConfigureAwait(false);
-        return BarrierState.Of(name, await _services.WithoutGoneAsync(gathering, deadline).ConfigureAwait(false), last?.Zxid);
+            : await _services.Endings.FindAsync(name, BarrierDocument.IdOf(document.Life, document.Turn - 1), deadline).ConfigureAwait(false);
+        return BarrierState.Of(name, await _services.WithoutGoneAsync(document, deadline).ConfigureAwait(false), last?.Zxid);
     }
 
     /// <summary>Lists barriers at which somebody waits, by name, in ordinal order.</summary>
@@ -138,10 +138,10 @@ public sealed class Barriers
     /// <exception cref="StoreUnavailableException">They could not be read in time.</exception>
     public async Task<Page<BarrierState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellation)
     {
-        (var items, string? next) = await _services.Registers.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
+        (var items, string? next) = await _services.Documents.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
         IReadOnlySet<string> places = await _services.Presence.LookAsync(_services.Lanes.NewDeadline()).ConfigureAwait(false);
         IEnumerable<BarrierState> states = from item in items
-                                           let present = item.Register.Content!.Without(caller => !places.Contains(caller.Place))
+                                           let present = item.Document.Content!.Without(caller => !places.Contains(caller.Place))
                                            where !present.IsEmpty
                                            select BarrierState.Of(item.Name, present, null);
         return new Page<BarrierState>([.. states], next);
@@ -156,7 +156,7 @@ public sealed class Barriers
     public async Task<Subscription<BarrierEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellation)
     {
         ResourceName.ThrowIfInvalid(name);
-        string path = $"{_services.Options.Root}/{GatheringKind.Instance.Name}/{ResourceName.ToNode(name)}";
+        string path = $"{_services.Options.Root}/{BarrierKind.Instance.Name}/{ResourceName.ToNode(name)}";
         return new Subscription<BarrierEvent>(
             _services,
             await _feeds.ListenAsync(path, () => new BarrierFeed(_services, name, path), cancellation).ConfigureAwait(false),
@@ -169,28 +169,28 @@ public sealed class Barriers
     {
         for (string? after = ""; after is not null;)
         {
-            (var items, after) = await _services.Registers.ListAsync(new ListPage("", after, ListPage.MaxLimit), cancellation).ConfigureAwait(false);
+            (var items, after) = await _services.Documents.ListAsync(new ListPage("", after, ListPage.MaxLimit), cancellation).ConfigureAwait(false);
             IReadOnlySet<string> places = await _services.Presence.LookAsync(_services.Lanes.NewDeadline()).ConfigureAwait(false);
-            foreach ((string name, RegisterNode<Gathering?> register) in items)
+            foreach ((string name, DocumentNode<BarrierDocument?> document) in items)
             {
-                HashSet<string> gone = GoneOf(register.Content, places);
+                HashSet<string> gone = GoneOf(document.Content, places);
                 if (gone.Count > 0)
                 {
-                    var change = new RegisterChange<Gathering?, GatheringStep>(
+                    var change = new DocumentChange<BarrierDocument?, BarrierStep>(
                         seen => new(true, seen.Content?.Without(caller => gone.Contains(caller.Place)), default), endsWrite: false, _services.Lanes.NewDeadline(), null);
-                    await _services.Registers.ChangeAsync(name, change, cancellation).ConfigureAwait(false);
+                    await _services.Documents.ChangeAsync(name, change, cancellation).ConfigureAwait(false);
                 }
             }
         }
 
-        await _services.Registers.SweepAsync(cancellation).ConfigureAwait(false);
+        await _services.Documents.SweepAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Of the places where callers wait those that are gone.</summary>
-    /// <param name="gathering">Was read first.</param>
+    /// <param name="document">Was read first.</param>
     /// <param name="places">Those that are there.</param>
-    private static HashSet<string> GoneOf(Gathering? gathering, IReadOnlySet<string> places) =>
-        [.. (gathering?.Callers ?? []).Select(caller => caller.Place).Where(place => !places.Contains(place))];
+    private static HashSet<string> GoneOf(BarrierDocument? document, IReadOnlySet<string> places) =>
+        [.. (document?.Callers ?? []).Select(caller => caller.Place).Where(place => !places.Contains(place))];
 }
 
 /// <summary>What an arrival asks for.</summary>

@@ -23,7 +23,7 @@ internal sealed class Endings(RecipeServices services)
     /// <summary>After an attempt to watch that was refused.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(250);
 
-    private readonly string _records = KeyedCalls.PathOf(services.Options.Root);
+    private readonly string _records = IdempotentRequests.PathOf(services.Options.Root);
     private readonly Lock _gate = new();
     private readonly Dictionary<(ZooKeeperClient Client, string Path), Watching> _watched = [];
 
@@ -36,13 +36,13 @@ internal sealed class Endings(RecipeServices services)
     /// <param name="barrier">The barrier.</param>
     /// <param name="ended">All who are let through, or sent away.</param>
     /// <param name="last">The caller who brings that about, and has a record of its own; null if there is none.</param>
-    internal void AddTo(CommitUnit unit, string barrier, Gathering ended, string? last = null)
+    internal void AddTo(AtomicWrite unit, string barrier, BarrierDocument ended, string? last = null)
     {
-        Gathering told = ended with { Attendants = [.. ended.Attendants.Select(one => one with { Callers = [.. one.Callers.Select(caller => new Participant(caller.Id, ""))] })] };
+        BarrierDocument told = ended with { Attendants = [.. ended.Attendants.Select(one => one with { Callers = [.. one.Callers.Select(caller => new Participant(caller.Id, ""))] })] };
         unit.Create(PathOf(barrier, ended.Id), told.ToBytes(), CreateMode.Persistent);
         if (!ended.IsBroken)
         {
-            byte[] outcome = new GatheringStep(ended.Id).ToBytes();
+            byte[] outcome = new BarrierStep(ended.Id).ToBytes();
             foreach (Participant caller in ended.Callers.Where(caller => caller.Record is not null && caller.Id != last).DistinctBy(caller => caller.Record))
             {
                 unit.Create($"{_records}/{caller.Record}", (byte[])[.. caller.Fingerprint!, .. outcome], CreateMode.Persistent);
@@ -53,18 +53,18 @@ internal sealed class Endings(RecipeServices services)
     /// <summary>Reads what became of a generation. Sees every change acknowledged before the call.</summary>
     /// <returns>Null if it has not ended, or is forgotten.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
-    internal Task<GatheringEnd?> FindAsync(string barrier, string id, Deadline deadline) => services.Store.ReadAsync(
-        async (client, token) => GatheringEnd.Of((await services.Reads.GetDataAsync(client, [PathOf(barrier, id)], latest: true, token).ConfigureAwait(false))[0]),
+    internal Task<GenerationEnd?> FindAsync(string barrier, string id, Deadline deadline) => services.Store.ReadAsync(
+        async (client, token) => GenerationEnd.Of((await services.Reads.GetDataAsync(client, [PathOf(barrier, id)], latest: true, token).ConfigureAwait(false))[0]),
         deadline);
 
     /// <summary>Reads several generations in a row, from a session that has heard of their ends.</summary>
-    internal async Task<GatheringEnd?[]> FindAsync(ZooKeeperClient client, string barrier, IEnumerable<string> ids, CancellationToken cancellation) =>
-        [.. (await services.Reads.GetDataAsync(client, [.. ids.Select(id => PathOf(barrier, id))], latest: false, cancellation).ConfigureAwait(false)).Select(GatheringEnd.Of)];
+    internal async Task<GenerationEnd?[]> FindAsync(ZooKeeperClient client, string barrier, IEnumerable<string> ids, CancellationToken cancellation) =>
+        [.. (await services.Reads.GetDataAsync(client, [.. ids.Select(id => PathOf(barrier, id))], latest: false, cancellation).ConfigureAwait(false)).Select(GenerationEnd.Of)];
 
     /// <summary>Waits until a generation has ended.</summary>
     /// <returns>Null if the session ended first.</returns>
     /// <exception cref="OperationCanceledException">The caller has stopped waiting.</exception>
-    internal async Task<GatheringEnd?> WhenEndedAsync(ZooKeeperClient client, string barrier, string id, CancellationToken cancellation)
+    internal async Task<GenerationEnd?> WhenEndedAsync(ZooKeeperClient client, string barrier, string id, CancellationToken cancellation)
     {
         (ZooKeeperClient, string Path) key = (client, PathOf(barrier, id));
         Watching? watching;
@@ -124,7 +124,7 @@ internal sealed class Endings(RecipeServices services)
                 }
 
                 if ((seen.Value is not null || seen.Watch.Changed.IsCompleted)
-                    && GatheringEnd.Of(await client.GetDataAsync(path).ConfigureAwait(false)) is { } ending)
+                    && GenerationEnd.Of(await client.GetDataAsync(path).ConfigureAwait(false)) is { } ending)
                 {
                     watching.Ended.TrySetResult(ending);
                 }
@@ -153,7 +153,7 @@ internal sealed class Endings(RecipeServices services)
     {
         internal int Callers { get; set; }
 
-        internal TaskCompletionSource<GatheringEnd?> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        internal TaskCompletionSource<GenerationEnd?> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>Completes when the last caller has left.</summary>
         internal TaskCompletionSource Left { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -161,10 +161,10 @@ internal sealed class Endings(RecipeServices services)
 }
 
 /// <summary>What became of a generation.</summary>
-/// <param name="Gathering">Who was let through, or sent away.</param>
+/// <param name="BarrierDocument">Who was let through, or sent away.</param>
 /// <param name="Zxid">The transaction; higher with every generation of a barrier, whatever was forgotten between them.</param>
-internal sealed record GatheringEnd(Gathering Gathering, long Zxid)
+internal sealed record GenerationEnd(BarrierDocument BarrierDocument, long Zxid)
 {
-    internal static GatheringEnd? Of(NodeData? node) =>
-        node is not null && Gathering.Parse(node.Data) is { } gathering ? new GatheringEnd(gathering, node.Stat.CreatedZxid) : null;
+    internal static GenerationEnd? Of(NodeData? node) =>
+        node is not null && BarrierDocument.Parse(node.Data) is { } document ? new GenerationEnd(document, node.Stat.CreatedZxid) : null;
 }

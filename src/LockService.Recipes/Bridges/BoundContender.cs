@@ -32,7 +32,7 @@ internal sealed record BoundContender(string Binding, string Prefix, string? Pat
     }
 
     /// <summary>Adds the end of the contender.</summary>
-    internal void AddEndTo(CommitUnit unit)
+    internal void AddEndTo(AtomicWrite unit)
     {
         if (Path is not null)
         {
@@ -41,7 +41,7 @@ internal sealed record BoundContender(string Binding, string Prefix, string? Pat
     }
 
     /// <summary>Has the contender go with the lock delay behind the lease instead: native clients wait for that, too.</summary>
-    internal void AddTo(CommitUnit unit, string delay) => unit.Create(BindingOf(delay, FolderOf(Prefix)), Encoding.UTF8.GetBytes(Prefix), CreateMode.Persistent);
+    internal void AddTo(AtomicWrite unit, string delay) => unit.Create(BindingOf(delay, FolderOf(Prefix)), Encoding.UTF8.GetBytes(Prefix), CreateMode.Persistent);
 
     private static string FolderOf(string path) => path[..path.LastIndexOf('/')];
 

@@ -32,7 +32,7 @@ internal sealed class NativeLock(RecipeServices services, Bridge bridge, string 
         Deadline deadline = services.Lanes.NewDeadline();
         while (true)
         {
-            CommitUnit unit = new CommitUnit(_path)
+            AtomicWrite unit = new AtomicWrite(_path)
                 .Create(BoundContender.BindingOf(lease, _path), Encoding.UTF8.GetBytes($"{_path}/{contender}"), CreateMode.Persistent)
                 .Create($"{_path}/{contender}", Encoding.UTF8.GetBytes(owner), CreateMode.PersistentSequential);
             CommitResult result = await services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false);

@@ -170,7 +170,7 @@ internal sealed class BodyPieces
 
     private async Task WriteAsync(NewPieces pieces)
     {
-        var all = new CommitUnit(pieces.Directory).Create(pieces.Directory, default, CreateMode.Persistent);
+        var all = new AtomicWrite(pieces.Directory).Create(pieces.Directory, default, CreateMode.Persistent);
         for (int i = 0; i < pieces.Data.Length; i++)
         {
             all.Create($"{pieces.Directory}/{i}", pieces.Data[i], CreateMode.Persistent);
@@ -184,7 +184,7 @@ internal sealed class BodyPieces
             await _services.Store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _path, default, token), CancellationToken.None).ConfigureAwait(false);
             foreach (UnitOperation.Create node in all.Operations.Cast<UnitOperation.Create>())
             {
-                CommitUnit one = new CommitUnit(pieces.Directory) { IfAdding = UnitNeed.Admitted }.Create(node.Path, node.Data, node.Mode);
+                AtomicWrite one = new AtomicWrite(pieces.Directory) { IfAdding = UnitNeed.Admitted }.Create(node.Path, node.Data, node.Mode);
                 CommitResult written = await _services.Lanes.CommitAsync(one, CancellationToken.None).ConfigureAwait(false);
                 if (!written.Committed)
                 {
@@ -208,14 +208,14 @@ internal sealed class BodyPieces
     private async Task RemoveIfUnusedAsync(string name, CancellationToken cancellation)
     {
         string directory = $"{_path}/{name}";
-        CommitResult closed = await _services.Lanes.CommitAsync(new CommitUnit(directory).SetData(directory, default, 0), cancellation).ConfigureAwait(false);
+        CommitResult closed = await _services.Lanes.CommitAsync(new AtomicWrite(directory).SetData(directory, default, 0), cancellation).ConfigureAwait(false);
         if (closed.Error == ErrorCode.NoNode || await _services.Store.ReadAsync(
             (client, token) => StoreCalls.GetLatestStatAsync(client, _bodies.PathOf(name), token), cancellation).ConfigureAwait(false) is not null)
         {
             return;
         }
 
-        var unit = new CommitUnit(directory);
+        var unit = new AtomicWrite(directory);
         foreach (string piece in await _services.Store.GetNamesAsync(directory, cancellation).ConfigureAwait(false))
         {
             unit.Delete($"{directory}/{piece}", -1);
@@ -251,5 +251,5 @@ internal sealed record NewPieces(string Directory, ReadOnlyMemory<byte>[] Data, 
     internal int Bytes { get; } = Data.Sum(piece => piece.Length);
 
     /// <summary>Adds that a version takes them, on condition that nobody removes them.</summary>
-    internal void AddUseTo(CommitUnit unit) => unit.SetData(Directory, default, 0);
+    internal void AddUseTo(AtomicWrite unit) => unit.SetData(Directory, default, 0);
 }

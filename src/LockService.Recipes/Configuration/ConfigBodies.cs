@@ -29,9 +29,9 @@ internal sealed class ConfigBodies(RecipeServices services, long maxBytes = 32 *
     /// <summary>Makes the node above all bodies.</summary>
     internal Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellation) => NodeTree.EnsureAsync(client, _path, default, cancellation);
 
-    internal void AddCreation(CommitUnit unit, string name, ReadOnlyMemory<byte> body) => unit.Create(PathOf(name), body, CreateMode.Persistent);
+    internal void AddCreation(AtomicWrite unit, string name, ReadOnlyMemory<byte> body) => unit.Create(PathOf(name), body, CreateMode.Persistent);
 
-    internal void AddDeletion(CommitUnit unit, string name) => unit.Delete(PathOf(name), -1);
+    internal void AddDeletion(AtomicWrite unit, string name) => unit.Delete(PathOf(name), -1);
 
     internal string PathOf(string name) => $"{_path}/{name}";
 

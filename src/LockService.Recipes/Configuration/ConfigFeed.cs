@@ -29,14 +29,14 @@ internal sealed class ConfigFeed(RecipeServices services, string directory) : Fe
             return;
         }
 
-        RegisterNode<ConfigKey?> register = ConfigKind.Instance.TryParse(nodes.GetValueOrDefault(name)) ?? default;
+        DocumentNode<ConfigKey?> document = ConfigKind.Instance.TryParse(nodes.GetValueOrDefault(name)) ?? default;
         string key = ResourceName.OfNode(name);
-        if (Configuration.StateOf(key, register) is not { } state)
+        if (Configuration.StateOf(key, document) is not { } state)
         {
             if (_told.Remove(key))
             {
                 // Where nothing is left of the key, it was removed long ago, and nobody was told anything newer.
-                Log.Append(new ConfigEvent(ConfigEventType.Removed, key) { Tag = register.Zxid ?? long.MaxValue });
+                Log.Append(new ConfigEvent(ConfigEventType.Removed, key) { Tag = document.Zxid ?? long.MaxValue });
             }
         }
         else if (_told.GetValueOrDefault(key) < state.Tag)

@@ -4,10 +4,10 @@ using LockService.Recipes.Engine;
 
 namespace LockService.Recipes;
 
-/// <summary>Configuration keys as registers: lines that tell of the last versions. Their bodies are in nodes of their own, which never change.</summary>
+/// <summary>Configuration keys as documents: lines that tell of the last versions. Their bodies are in nodes of their own, which never change.</summary>
 internal static class ConfigKind
 {
-    internal static RegisterKind<ConfigKey?, StoredVersion> Instance { get; } =
+    internal static DocumentKind<ConfigKey?, StoredVersion> Instance { get; } =
         new("config", ConfigKey.TryParse, static key => key!.Lines, StoredVersionJson.Default.StoredVersion);
 }
 

@@ -6,7 +6,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes;
 
 /// <summary>A configuration key that is changed, perhaps together with other resources; with its bodies.</summary>
-internal sealed class ConfigPart(BorrowedRegister<ConfigKey?, StoredVersion> key, ConfigBodies bodies, RecipeServices services) : JointPart(key.Resource)
+internal sealed class ConfigPart(DocumentParticipant<ConfigKey?, StoredVersion> key, ConfigBodies bodies, RecipeServices services) : TransactionParticipant(key.Resource)
 {
     private readonly Dictionary<string, NewConfig> _new = [];
     private ConfigKey? _before;
@@ -29,7 +29,7 @@ internal sealed class ConfigPart(BorrowedRegister<ConfigKey?, StoredVersion> key
     internal override bool IsUsed => key.IsUsed;
 
     /// <summary>The key as the next change finds it.</summary>
-    internal RegisterNode<ConfigKey?> Look() => key.Look();
+    internal DocumentNode<ConfigKey?> Look() => key.Look();
 
     /// <summary>Puts a new version.</summary>
     /// <param name="value">What it is to be.</param>
@@ -65,7 +65,7 @@ internal sealed class ConfigPart(BorrowedRegister<ConfigKey?, StoredVersion> key
         return _isBound && _before!.Newest.BoundTo == holder;
     }
 
-    internal override RoundVisit? Join() => key.Join();
+    internal override ExclusiveTurn? Join() => key.Join();
 
     internal override bool TryTakeInKnown()
     {
@@ -96,7 +96,7 @@ internal sealed class ConfigPart(BorrowedRegister<ConfigKey?, StoredVersion> key
         _bodyBefore = IsBodyWanted && _before is { Newest.PiecesBytes: null } ? await bodies.ReadAsync(_before.Newest, CancellationToken.None).ConfigureAwait(false) : null;
     }
 
-    internal override void AddTo(CommitUnit unit)
+    internal override void AddTo(AtomicWrite unit)
     {
         key.AddTo(unit);
         string? boundTo = key.Present.Content?.Newest.BoundTo;
@@ -122,7 +122,7 @@ internal sealed class ConfigPart(BorrowedRegister<ConfigKey?, StoredVersion> key
         }
     }
 
-    internal override async Task RecoverAsync(CommitUnit unit, CommitResult refusal, Deadline deadline)
+    internal override async Task RecoverAsync(AtomicWrite unit, CommitResult refusal, Deadline deadline)
     {
         await key.RecoverAsync(unit, refusal, deadline).ConfigureAwait(false);
         await services.Store.ReadAsync(bodies.EnsureParentAsync, deadline).ConfigureAwait(false);

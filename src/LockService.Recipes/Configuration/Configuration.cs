@@ -15,7 +15,7 @@ namespace LockService.Recipes;
 /// &lt;root&gt;/config/&lt;key&gt;       persistent; data = a line of JSON for each of the last versions, newest first; no data = no such key
 /// &lt;root&gt;/bodies/&lt;random&gt;    persistent; data = the body of a version
 /// </code>
-/// Keys are registers (<see cref="RegisterDirectory{T, TOutcome}"/>), with the same promises. A change writes the key and creates the new body, and deletes
+/// Keys are documents (<see cref="DocumentDirectory{T, TOutcome}"/>), with the same promises. A change writes the key and creates the new body, and deletes
 /// the oldest one, in one transaction. Whoever waits for a change of a key shares one watch with all others of the instance, and one read of the new body.
 /// <para>Not promised: that a follower sees every version. They see the newest at last, and never an older one after a newer.</para>
 /// </remarks>
@@ -34,12 +34,12 @@ public sealed class Configuration
     private const int MaxLooks = 5;
 
     private readonly LeaseServices _services;
-    private readonly RegisterDirectory<ConfigKey?, StoredVersion> _keys;
+    private readonly DocumentDirectory<ConfigKey?, StoredVersion> _keys;
     private readonly ConfigBodies _bodies;
-    private readonly OpenFeeds<RegisterEvent> _feeds;
+    private readonly OpenFeeds<DocumentEvent> _feeds;
     private readonly OpenFeeds<ConfigEvent> _events;
 
-    internal Configuration(LeaseServices services, OpenFeeds<RegisterEvent> feeds, OpenFeeds<ConfigEvent> events)
+    internal Configuration(LeaseServices services, OpenFeeds<DocumentEvent> feeds, OpenFeeds<ConfigEvent> events)
     {
         _services = services;
         _keys = new(ConfigKind.Instance, services);
@@ -87,7 +87,7 @@ public sealed class Configuration
             value: null,
             part =>
             {
-                RegisterNode<ConfigKey?> present = part.Look();
+                DocumentNode<ConfigKey?> present = part.Look();
                 StoredVersion? old = Find(present.Content, version);
                 refusal = present.Content is not null && !condition.HoldsFor(present) ? new RollBackResult.ConditionFailed()
                     : old is null ? new RollBackResult.NotFound()
@@ -105,7 +105,7 @@ public sealed class Configuration
     /// <exception cref="WrongKindException">Something else is kept there.</exception>
     public async Task RequireRoomAsync(string key, CancellationToken cancellation)
     {
-        RegisterNode<ConfigKey?> present = await _keys.GetAsync(key, cancellation).ConfigureAwait(false);
+        DocumentNode<ConfigKey?> present = await _keys.GetAsync(key, cancellation).ConfigureAwait(false);
         await _services.Shares.RequireRoomAsync(StoreAccount.Current, isNew: true).ConfigureAwait(false);
         await _services.Lanes.Budget.RequireRoomAsync(present.Content?.Newest is { } newest ? newest.PiecesBytes ?? newest.Size : 0, cancellation).ConfigureAwait(false);
     }
@@ -121,7 +121,7 @@ public sealed class Configuration
             async (record, deadline) =>
             {
                 RemoveResult result = default;
-                await new JointChange(_services, [part]).RunAsync(
+                await new MultiDocumentTransaction(_services, [part]).RunAsync(
                     () =>
                     {
                         result = part.Look().Content is null ? RemoveResult.NotFound
@@ -161,7 +161,7 @@ public sealed class Configuration
     {
         for (int look = 0; look < MaxLooks; look++)
         {
-            RegisterNode<ConfigKey?> present = await _keys.GetAsync(key, cancellation).ConfigureAwait(false);
+            DocumentNode<ConfigKey?> present = await _keys.GetAsync(key, cancellation).ConfigureAwait(false);
             if (version is null && wait > TimeSpan.Zero && !IsNews(present, known))
             {
                 present = await WaitAsync(key, present, wait, cancellation).ConfigureAwait(false);
@@ -192,7 +192,7 @@ public sealed class Configuration
     /// <exception cref="WrongKindException">Something else is kept there.</exception>
     public async Task<IReadOnlyList<ConfigState>?> ListVersionsAsync(string key, CancellationToken cancellation)
     {
-        RegisterNode<ConfigKey?> present = await _keys.GetAsync(key, cancellation).ConfigureAwait(false);
+        DocumentNode<ConfigKey?> present = await _keys.GetAsync(key, cancellation).ConfigureAwait(false);
         return present.Content is null ? null : [.. present.Content.Versions.Select(version => StateOf(key, version, present.Zxid!.Value))];
     }
 
@@ -210,17 +210,17 @@ public sealed class Configuration
             (var items, string? next) = await _keys.ListMomentAsync(new ListPage(prefix, after, limit), withRemoved: false, cancellation).ConfigureAwait(false);
             if (!withBodies)
             {
-                return new Page<ConfigValue>([.. items.Select(item => new ConfigValue(StateOf(item.Name, item.Register)!, null))], next);
+                return new Page<ConfigValue>([.. items.Select(item => new ConfigValue(StateOf(item.Name, item.Document)!, null))], next);
             }
 
             long bytes = 0;
-            var fitting = items.TakeWhile((item, i) => (bytes += item.Register.Content!.Newest is { PiecesBytes: null } one ? one.Size : 0) <= MaxPageBytes || i == 0).ToList();
+            var fitting = items.TakeWhile((item, i) => (bytes += item.Document.Content!.Newest is { PiecesBytes: null } one ? one.Size : 0) <= MaxPageBytes || i == 0).ToList();
             ReadOnlyMemory<byte>?[] bodies = await Task.WhenAll(
-                fitting.Select(item => _bodies.ReadAsync(item.Register.Content!.Newest, cancellation))).ConfigureAwait(false);
+                fitting.Select(item => _bodies.ReadAsync(item.Document.Content!.Newest, cancellation))).ConfigureAwait(false);
             if (Array.TrueForAll(bodies, body => body is not null))
             {
                 return new Page<ConfigValue>(
-                    [.. fitting.Zip(bodies, (item, body) => new ConfigValue(StateOf(item.Name, item.Register)!, item.Register.Content!.Newest.PiecesBytes is null ? body : null))],
+                    [.. fitting.Zip(bodies, (item, body) => new ConfigValue(StateOf(item.Name, item.Document)!, item.Document.Content!.Newest.PiecesBytes is null ? body : null))],
                     fitting.Count < items.Count ? fitting[^1].Name : next);
             }
         }
@@ -244,9 +244,9 @@ public sealed class Configuration
             await _events.ListenAsync(_keys.Path, () => new ConfigFeed(_services, _keys.Path), cancellation).ConfigureAwait(false),
             async token =>
             {
-                IReadOnlyList<(string Name, RegisterNode<ConfigKey?> Register)> all = await ListAllAsync(prefix, token).ConfigureAwait(false);
-                told = all.ToDictionary(one => one.Name, one => one.Register.Zxid!.Value);
-                return new ConfigEvent(ConfigEventType.Resync, "") { All = [.. all.Where(one => mayRead(one.Name)).Select(one => StateOf(one.Name, one.Register)).OfType<ConfigState>()] };
+                IReadOnlyList<(string Name, DocumentNode<ConfigKey?> Document)> all = await ListAllAsync(prefix, token).ConfigureAwait(false);
+                told = all.ToDictionary(one => one.Name, one => one.Document.Zxid!.Value);
+                return new ConfigEvent(ConfigEventType.Resync, "") { All = [.. all.Where(one => mayRead(one.Name)).Select(one => StateOf(one.Name, one.Document)).OfType<ConfigState>()] };
             },
             lastEventId)
         {
@@ -262,20 +262,20 @@ public sealed class Configuration
         await Pieces.SweepAsync(cancellation).ConfigureAwait(false);
     }
 
-    internal static ConfigState? StateOf(string key, RegisterNode<ConfigKey?> register) =>
-        register.Content is { } content ? StateOf(key, content.Newest, register.Zxid!.Value) : null;
+    internal static ConfigState? StateOf(string key, DocumentNode<ConfigKey?> document) =>
+        document.Content is { } content ? StateOf(key, content.Newest, document.Zxid!.Value) : null;
 
     internal static ConfigState StateOf(string key, StoredVersion version, long tag) =>
         new(key, version.Version, tag, version.Size, version.ContentType, version.At, version.By, version.Comment, version.Body);
 
     /// <summary>Whether a caller who knows these tags need not wait.</summary>
-    private static bool IsNews(RegisterNode<ConfigKey?> present, IReadOnlyList<long>? known) =>
+    private static bool IsNews(DocumentNode<ConfigKey?> present, IReadOnlyList<long>? known) =>
         present.Content is null ? known is not null : known?.Contains(present.Zxid!.Value) != true;
 
     private static StoredVersion? Find(ConfigKey? key, long? version) => version is null ? key?.Newest : key?.Versions.FirstOrDefault(one => one.Version == version);
 
     /// <returns>The key after the next change, or as it was when the time is over.</returns>
-    private async Task<RegisterNode<ConfigKey?>> WaitAsync(string key, RegisterNode<ConfigKey?> present, TimeSpan wait, CancellationToken cancellation)
+    private async Task<DocumentNode<ConfigKey?>> WaitAsync(string key, DocumentNode<ConfigKey?> present, TimeSpan wait, CancellationToken cancellation)
     {
         using var limit = new CancellationTokenSource(wait, _services.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation, _services.Draining);
@@ -291,9 +291,9 @@ public sealed class Configuration
     }
 
     /// <returns>All keys that begin with the prefix, and those that were removed lately, without content.</returns>
-    private async Task<IReadOnlyList<(string Name, RegisterNode<ConfigKey?> Register)>> ListAllAsync(string prefix, CancellationToken cancellation)
+    private async Task<IReadOnlyList<(string Name, DocumentNode<ConfigKey?> Document)>> ListAllAsync(string prefix, CancellationToken cancellation)
     {
-        var all = new List<(string, RegisterNode<ConfigKey?>)>();
+        var all = new List<(string, DocumentNode<ConfigKey?>)>();
         for (string? after = ""; after is not null;)
         {
             (var items, after) = await _keys.ListMomentAsync(new ListPage(prefix, after, ListPage.MaxLimit), withRemoved: true, cancellation).ConfigureAwait(false);
@@ -326,7 +326,7 @@ public sealed class Configuration
     /// <param name="change">Changes it, and tells the newest version; null if the change is refused.</param>
     /// <param name="request">Under which key the request may be repeated; null for none.</param>
     /// <param name="besides">What the change depends on besides.</param>
-    private Task<ConfigState?> ChangeAsync(string key, NewConfig? value, Func<ConfigPart, StoredVersion?> change, KeyedRequest? request, params JointPart[] besides)
+    private Task<ConfigState?> ChangeAsync(string key, NewConfig? value, Func<ConfigPart, StoredVersion?> change, KeyedRequest? request, params TransactionParticipant[] besides)
     {
         ConfigPart part = Borrow(key);
         return _services.Keyed.RunAsync(
@@ -334,7 +334,7 @@ public sealed class Configuration
             (record, deadline) => Pieces.RunAsync(value is null ? [] : [value], deadline, async until =>
             {
                 StoredVersion? newest = null;
-                CommitResult? written = await new JointChange(_services, [part, .. besides]).RunAsync(
+                CommitResult? written = await new MultiDocumentTransaction(_services, [part, .. besides]).RunAsync(
                     () => (newest = change(part)) is not null,
                     unit => record?.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(newest!, StoredVersionJson.Default.StoredVersion)),
                     until).ConfigureAwait(false);

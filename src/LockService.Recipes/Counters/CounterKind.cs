@@ -5,12 +5,12 @@ using LockService.Recipes.Engine;
 
 namespace LockService.Recipes;
 
-/// <summary>Numbers as registers: decimal text, as kazoo's <c>Counter</c> writes it.</summary>
+/// <summary>Numbers as documents: decimal text, as kazoo's <c>Counter</c> writes it.</summary>
 internal static class CounterKind
 {
-    internal static RegisterKind<long?, CounterOutcome> Counters { get; } = new("counters", Read, Write, CounterOutcomeJson.Default.CounterOutcome);
+    internal static DocumentKind<long?, CounterOutcome> Counters { get; } = new("counters", Read, Write, CounterOutcomeJson.Default.CounterOutcome);
 
-    internal static RegisterKind<long?, CounterOutcome> Fences { get; } = new("fences", Read, Write, CounterOutcomeJson.Default.CounterOutcome);
+    internal static DocumentKind<long?, CounterOutcome> Fences { get; } = new("fences", Read, Write, CounterOutcomeJson.Default.CounterOutcome);
 
     private static long? Read(ReadOnlyMemory<byte> data) =>
         long.TryParse(data.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number) ? number : null;

@@ -12,7 +12,7 @@ namespace LockService.Recipes;
 /// &lt;root&gt;/counters          persistent; data = "counters"
 /// &lt;root&gt;/counters/&lt;name&gt;   persistent; data = the value as decimal text, as kazoo's Counter writes it; no data = no counter
 /// </code>
-/// They are registers (<see cref="RegisterDirectory{T, TOutcome}"/>), with the same promises. Not promised: values without gaps when callers
+/// They are documents (<see cref="DocumentDirectory{T, TOutcome}"/>), with the same promises. Not promised: values without gaps when callers
 /// give up their increments.
 /// </remarks>
 public sealed class Counters
@@ -20,15 +20,15 @@ public sealed class Counters
     /// <summary>The most counters of one page of a list.</summary>
     public const int MaxPage = ListPage.MaxLimit;
 
-    private readonly RegisterDirectory<long?, CounterOutcome> _registers;
+    private readonly DocumentDirectory<long?, CounterOutcome> _documents;
 
-    private readonly OpenFeeds<RegisterEvent> _feeds;
+    private readonly OpenFeeds<DocumentEvent> _feeds;
     private readonly RecipeServices _services;
 
-    internal Counters(RecipeServices services, OpenFeeds<RegisterEvent> feeds)
+    internal Counters(RecipeServices services, OpenFeeds<DocumentEvent> feeds)
     {
-        (_services, _registers, _feeds) = (services, new(CounterKind.Counters, services), feeds);
-        services.Sweeps.Add("the counters", _registers.SweepAsync);
+        (_services, _documents, _feeds) = (services, new(CounterKind.Counters, services), feeds);
+        services.Sweeps.Add("the counters", _documents.SweepAsync);
     }
 
     /// <summary>
@@ -44,7 +44,7 @@ public sealed class Counters
     public Task<IncrementResult> IncrementAsync(string name, IncrementOptions options, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return _registers.ChangeAsync(
+        return _documents.ChangeAsync(
             name,
             options.ApplyTo,
             endsWrite: false,
@@ -64,7 +64,7 @@ public sealed class Counters
     public Task<CounterState?> SetAsync(string name, long value, StateCondition condition, KeyedRequest? key, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(condition);
-        return _registers.ChangeAsync(
+        return _documents.ChangeAsync(
             name,
             counter => new(condition.HoldsFor(counter), value, new CounterOutcome(value, null)),
             endsWrite: true,
@@ -82,7 +82,7 @@ public sealed class Counters
     public Task<RemoveResult> RemoveAsync(string name, StateCondition condition, KeyedRequest? key, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(condition);
-        return _registers.ChangeAsync(
+        return _documents.ChangeAsync(
             name,
             counter => new(counter.Content is not null && condition.HoldsFor(counter), null, new CounterOutcome(null, counter.Content)),
             endsWrite: true,
@@ -99,7 +99,7 @@ public sealed class Counters
     /// <exception cref="WrongKindException">The node is no counter.</exception>
     public async Task<CounterState?> GetAsync(string name, CancellationToken cancellation)
     {
-        RegisterNode<long?> counter = await _registers.GetAsync(name, cancellation).ConfigureAwait(false);
+        DocumentNode<long?> counter = await _documents.GetAsync(name, cancellation).ConfigureAwait(false);
         return counter.Content is null ? null : StateOf(name, counter);
     }
 
@@ -119,8 +119,8 @@ public sealed class Counters
     /// <exception cref="DrainingException">This instance is shutting down.</exception>
     public Task<CounterState?> WaitAsync(
         string name, long atLeast, long atMost, IReadOnlyList<long>? known, TimeSpan wait, CancellationToken cancellation) => _feeds.WaitUntilAsync(
-        _registers.PathOf(name),
-        () => new RegisterFeed(_services, _registers.PathOf(name)),
+        _documents.PathOf(name),
+        () => new DocumentFeed(_services, _documents.PathOf(name)),
         token => GetAsync(name, token),
         counter => counter is null
             ? known is { Count: > 0 }
@@ -139,14 +139,14 @@ public sealed class Counters
     /// <exception cref="StoreUnavailableException">They could not be read in time.</exception>
     public async Task<Page<CounterState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellation)
     {
-        (var items, string? next) = await _registers.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
-        return new Page<CounterState>([.. items.Select(item => StateOf(item.Name, item.Register))], next);
+        (var items, string? next) = await _documents.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
+        return new Page<CounterState>([.. items.Select(item => StateOf(item.Name, item.Document))], next);
     }
 
     /// <summary>A counter as a part of a change of several resources.</summary>
-    internal BorrowedRegister<long?, CounterOutcome> Borrow(string name) => _registers.Borrow(name);
+    internal DocumentParticipant<long?, CounterOutcome> Borrow(string name) => _documents.Borrow(name);
 
-    private static CounterState StateOf(string name, RegisterNode<long?> counter) =>
+    private static CounterState StateOf(string name, DocumentNode<long?> counter) =>
         StateOf(name, counter.Content!.Value, counter.Zxid!.Value, counter.ModifiedAtMs);
 
     private static CounterState StateOf(string name, long value, long zxid, long modifiedAtMs) =>
@@ -171,7 +171,7 @@ public sealed record IncrementOptions
     /// <summary>Under which key the request may be repeated. Default none.</summary>
     public KeyedRequest? Key { get; init; }
 
-    internal Applied<long?, CounterOutcome> ApplyTo(RegisterNode<long?> counter)
+    internal Applied<long?, CounterOutcome> ApplyTo(DocumentNode<long?> counter)
     {
         long previous = counter.Content ?? Initial;
         Int128 sum = (Int128)previous + By;

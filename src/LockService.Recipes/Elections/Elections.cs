@@ -132,7 +132,7 @@ public sealed class Elections
 
     /// <summary>Ends the lease of the present leader, whoever it is, who learns it when they renew. The next candidate leads. Goes on after the caller has left.</summary>
     /// <inheritdoc cref="Locks.RenewAsync" path="/exception"/>
-    public Task DeposeAsync(string name, BreakOptions options) => _leases.BreakAsync(name, options);
+    public Task DeposeAsync(string name, ForceReleaseOptions options) => _leases.ForceReleaseAsync(name, options);
 
     /// <summary>Reads the leader and the candidates. Reflects every change acknowledged before the call.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>

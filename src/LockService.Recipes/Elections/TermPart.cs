@@ -9,7 +9,7 @@ namespace LockService.Recipes;
 /// The term of an election on which a change of several resources depends. It comes before all elections: so the leader is there when it is looked for, and the same
 /// change may end its lease.
 /// </summary>
-internal sealed class TermPart(LeaseServices services, LeaseResource election) : JointPart(LeaseResource.PathOf(election.Path))
+internal sealed class TermPart(LeaseServices services, LeaseResource election) : TransactionParticipant(LeaseResource.PathOf(election.Path))
 {
     private Holder? _leader;
     private bool _isAsked;
@@ -32,5 +32,5 @@ internal sealed class TermPart(LeaseServices services, LeaseResource election) :
         return Task.CompletedTask;
     }
 
-    internal override void AddTo(CommitUnit unit) => unit.Check(election.Child(_leader!.Node), -1);
+    internal override void AddTo(AtomicWrite unit) => unit.Check(election.Child(_leader!.Node), -1);
 }

@@ -4,7 +4,7 @@ using LockService.Recipes.Store.Commit;
 namespace LockService.Recipes.Engine;
 
 /// <summary>
-/// The nodes that come and go with the content of a register, in the writes that change it. They are its children, and no name is ever used twice. So a register that
+/// The nodes that come and go with the content of a document, in the writes that change it. They are its children, and no name is ever used twice. So a document that
 /// has some is known by them: one that was removed and made again counts its versions from 0, but has other children.
 /// </summary>
 internal abstract class DependentNodes<T>
@@ -24,14 +24,14 @@ internal abstract class DependentNodes<T>
     /// <summary>
     /// Adds the nodes that come and those that go. At least one operation needs a child of the content before, unless there was none.
     /// </summary>
-    internal abstract void AddTo(CommitUnit unit, string path, T before, T after);
+    internal abstract void AddTo(AtomicWrite unit, string path, T before, T after);
 
     /// <summary>The write has happened. May be called on any thread, and must neither block nor throw.</summary>
     internal abstract void Conclude(string path, T before, T after, CommitResult written);
 
-    /// <summary>Asks the instances that write a register again and again to let this one have its turn.</summary>
+    /// <summary>Asks the instances that write a document again and again to let this one have its turn.</summary>
     internal abstract Task AskForTurnAsync(string path, Deadline deadline);
 
     /// <summary>One of these operations was refused: learns what the next attempt must know.</summary>
-    internal abstract Task LearnAsync(string path, CommitUnit unit, CommitResult refusal, T after, Deadline deadline);
+    internal abstract Task LearnAsync(string path, AtomicWrite unit, CommitResult refusal, T after, Deadline deadline);
 }

@@ -1,7 +1,7 @@
 namespace LockService.Recipes.Engine;
 
 /// <summary>
-/// Whether a register of which this instance knows nothing is taken for free, and need not be read before it is made. A wrong guess costs all that travels with it a
+/// Whether a document of which this instance knows nothing is taken for free, and need not be read before it is made. A wrong guess costs all that travels with it a
 /// round trip, so there is none for a while after one.
 /// </summary>
 internal sealed class GoodGuesses(TimeProvider clock)

@@ -3,7 +3,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Engine;
 
 /// <summary>
-/// Removes the nodes that removed registers leave behind. They must stay while any instance may still send a change that is conditional on
+/// Removes the nodes that removed documents leave behind. They must stay while any instance may still send a change that is conditional on
 /// an earlier version: a node that is made again counts its versions from 0, and would match. So each is watched on the monotonic clock
 /// and deleted, on its version, once it was seen unchanged for longer than any cache, any caller's deadline and any session lives.
 /// </summary>
@@ -20,7 +20,7 @@ internal sealed class Tombstones(string directory, RecipeServices services)
     private Dictionary<string, Sighting> _seen = [];
     private long _sweptAt;
 
-    /// <summary>Whether a node stands for no register. Default: one without data does.</summary>
+    /// <summary>Whether a node stands for no document. Default: one without data does.</summary>
     internal Func<NodeData, bool> IsVacant { get; init; } = static node => node.Data.IsEmpty;
 
     /// <summary>How many nodes are read with one request, at most. Default: 1,000.</summary>

@@ -4,10 +4,10 @@ using System.Text;
 
 namespace LockService.Recipes.Engine;
 
-/// <summary>Computed values as registers: two integers, each with a space behind it, then the value as JSON.</summary>
+/// <summary>Computed values as documents: two integers, each with a space behind it, then the value as JSON.</summary>
 internal static class ValueKind
 {
-    internal static RegisterKind<ComputedValue?, CounterOutcome> Instance { get; } =
+    internal static DocumentKind<ComputedValue?, CounterOutcome> Instance { get; } =
         new("values", Read, Write, CounterOutcomeJson.Default.CounterOutcome) { IsOver = static (value, now, _) => value!.IsStale(now), ReadAtOnce = 20 };
 
     private static ComputedValue? Read(ReadOnlyMemory<byte> data)

@@ -10,18 +10,18 @@ namespace LockService.Recipes;
 /// <code>
 /// &lt;root&gt;/fences/&lt;resource&gt;   persistent; data = the highest token that passed, as decimal text
 /// </code>
-/// They are registers (<see cref="RegisterDirectory{T, TOutcome}"/>), with the same promises. Not promised: that the holder still has its lease when
+/// They are documents (<see cref="DocumentDirectory{T, TOutcome}"/>), with the same promises. Not promised: that the holder still has its lease when
 /// it writes to the resource. A fence keeps out who comes late, not who pauses between passing and writing.
 /// </remarks>
 public sealed class Fences
 {
-    private readonly RegisterDirectory<long?, CounterOutcome> _registers;
+    private readonly DocumentDirectory<long?, CounterOutcome> _documents;
     private long _refused;
 
     internal Fences(RecipeServices services)
     {
-        _registers = new(CounterKind.Fences, services);
-        services.Sweeps.Add("the fences", _registers.SweepAsync);
+        _documents = new(CounterKind.Fences, services);
+        services.Sweeps.Add("the fences", _documents.SweepAsync);
         services.Lanes.Metrics.Meter.CreateObservableCounter(
             "lockservice.fences.refused", () => Interlocked.Read(ref _refused), "{request}", "Tokens that a fence refused: their holders went on after they had lost the lease");
     }
@@ -32,7 +32,7 @@ public sealed class Fences
     /// <param name="key">Under which key the request may be repeated; null for none.</param>
     /// <param name="cancellation">Stops waiting for the answer.</param>
     /// <inheritdoc cref="Counters.IncrementAsync" path="/exception"/>
-    public Task<FenceResult> PassAsync(string resource, long fencingToken, KeyedRequest? key, CancellationToken cancellation) => _registers.ChangeAsync(
+    public Task<FenceResult> PassAsync(string resource, long fencingToken, KeyedRequest? key, CancellationToken cancellation) => _documents.ChangeAsync(
         resource,
         fence => Pass(fence, fencingToken),
         endsWrite: false,
@@ -47,7 +47,7 @@ public sealed class Fences
     /// <summary>Forgets a fence: any token may pass then.</summary>
     /// <returns>False if there was none.</returns>
     /// <inheritdoc cref="Counters.IncrementAsync" path="/exception"/>
-    public Task<bool> RemoveAsync(string resource, KeyedRequest? key, CancellationToken cancellation) => _registers.ChangeAsync(
+    public Task<bool> RemoveAsync(string resource, KeyedRequest? key, CancellationToken cancellation) => _documents.ChangeAsync(
         resource,
         fence => new(fence.Content is not null, null, default),
         endsWrite: false,
@@ -59,7 +59,7 @@ public sealed class Fences
     /// <exception cref="StoreUnavailableException">It could not be read in time.</exception>
     /// <exception cref="WrongKindException">The node is no fence.</exception>
     public async Task<long?> GetAsync(string resource, CancellationToken cancellation) =>
-        (await _registers.GetAsync(resource, cancellation).ConfigureAwait(false)).Content;
+        (await _documents.GetAsync(resource, cancellation).ConfigureAwait(false)).Content;
 
     /// <summary>Lists fences by name, in ordinal order.</summary>
     /// <param name="prefix">What names must begin with; empty for all.</param>
@@ -69,14 +69,14 @@ public sealed class Fences
     /// <exception cref="StoreUnavailableException">They could not be read in time.</exception>
     public async Task<Page<FenceState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellation)
     {
-        (var items, string? next) = await _registers.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
-        return new Page<FenceState>([.. items.Select(item => new FenceState(item.Name, item.Register.Content!.Value))], next);
+        (var items, string? next) = await _documents.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
+        return new Page<FenceState>([.. items.Select(item => new FenceState(item.Name, item.Document.Content!.Value))], next);
     }
 
     /// <summary>A fence as a part of a change of several resources.</summary>
-    internal BorrowedRegister<long?, CounterOutcome> Borrow(string resource) => _registers.Borrow(resource);
+    internal DocumentParticipant<long?, CounterOutcome> Borrow(string resource) => _documents.Borrow(resource);
 
-    internal static Applied<long?, CounterOutcome> Pass(RegisterNode<long?> fence, long fencingToken)
+    internal static Applied<long?, CounterOutcome> Pass(DocumentNode<long?> fence, long fencingToken)
     {
         long highest = Math.Max(fence.Content ?? fencingToken, fencingToken);
         return new(highest == fencingToken, highest, new CounterOutcome(highest, null));

@@ -13,7 +13,7 @@ internal sealed class Assignments(LeaseServices services, OpenFeeds<GroupEvent> 
     /// <summary>Lines in memory before idle ones are dropped; they hold nothing that cannot be read again.</summary>
     private const int MaxIdleLines = 1_000;
 
-    private readonly ConcurrentDictionary<string, DistributionLine> _lines = new();
+    private readonly ConcurrentDictionary<string, AssignmentWriter> _lines = new();
 
     /// <inheritdoc cref="Groups.AssignAsync"/>
     internal Task<AssignmentResult> ServeAsync(Lease lease, AssignmentOptions options, CancellationToken cancellation) => services.Keyed.RunAsync(
@@ -34,7 +34,7 @@ internal sealed class Assignments(LeaseServices services, OpenFeeds<GroupEvent> 
             return true;
         }
 
-        var unit = new CommitUnit(record.Path);
+        var unit = new AtomicWrite(record.Path);
         record.AddTo(unit, "{}"u8);
         return (await services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false)).Committed;
     }
@@ -49,7 +49,7 @@ internal sealed class Assignments(LeaseServices services, OpenFeeds<GroupEvent> 
 
     private async Task<AssignmentResult> ServeOnceAsync(Lease lease, AssignmentOptions options, CancellationToken cancellation)
     {
-        DistributionLine line = LineOf(lease.Resource);
+        AssignmentWriter line = LineOf(lease.Resource);
         Share? caller = line.Known(lease.Node) ?? await FindAsync(lease, cancellation).ConfigureAwait(false);
         if (caller is null)
         {
@@ -69,22 +69,22 @@ internal sealed class Assignments(LeaseServices services, OpenFeeds<GroupEvent> 
             : null;
     }
 
-    private DistributionLine LineOf(LeaseResource group)
+    private AssignmentWriter LineOf(LeaseResource group)
     {
-        if (_lines.TryGetValue(group.Name, out DistributionLine? line))
+        if (_lines.TryGetValue(group.Name, out AssignmentWriter? line))
         {
             return line;
         }
 
         if (_lines.Count >= MaxIdleLines)
         {
-            foreach (KeyValuePair<string, DistributionLine> idle in _lines.Where(one => one.Value.IsIdle))
+            foreach (KeyValuePair<string, AssignmentWriter> idle in _lines.Where(one => one.Value.IsIdle))
             {
                 // A caller who has found it just now is served by it all the same, as if by another instance.
                 _lines.TryRemove(idle);
             }
         }
 
-        return _lines.GetOrAdd(group.Name, _ => new DistributionLine(services, group));
+        return _lines.GetOrAdd(group.Name, _ => new AssignmentWriter(services, group));
     }
 }

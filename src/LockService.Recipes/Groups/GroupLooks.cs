@@ -7,7 +7,7 @@ namespace LockService.Recipes;
 /// Looks at groups. All who ask for a group while looks are under way share the next one, so that a thousand members who wait for each other cost little
 /// more than one.
 /// </summary>
-internal sealed class GroupLooks(LeaseServices services, GroupReader reader) : RoundLine<GroupLook>(MaxWaiting)
+internal sealed class GroupLooks(LeaseServices services, GroupReader reader) : BatchingQueue<GroupLook>(MaxWaiting)
 {
     private const int MaxWaiting = 20_000;
 

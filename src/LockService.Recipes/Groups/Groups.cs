@@ -12,7 +12,7 @@ namespace LockService.Recipes;
 /// </summary>
 /// <remarks>
 /// <code>
-/// &lt;root&gt;/groups/&lt;name&gt;/                     container; data = "group", and who works on what (<see cref="Distribution"/>)
+/// &lt;root&gt;/groups/&lt;name&gt;/                     container; data = "group", and who works on what (<see cref="PartitionAssignment"/>)
 ///     &lt;member&gt;=                          what others see of a member, and which lease it has
 ///     &lt;lease&gt;                          the lease, like that of a lock
 /// </code>

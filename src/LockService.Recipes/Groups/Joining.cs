@@ -86,9 +86,9 @@ internal sealed class Joining(LeaseServices services, LeaseResource group, JoinO
             await directory.ConfigureAwait(false), present, lease is null ? null : former, lease is null ? null : LeaseRecord.Parse(lease.Data)?.Principal);
     }
 
-    private CommitUnit NewUnit(Found found, long sentAt)
+    private AtomicWrite NewUnit(Found found, long sentAt)
     {
-        var unit = new CommitUnit(group.Path) { Committed = done => Conclude(found, sentAt, done.Zxid) };
+        var unit = new AtomicWrite(group.Path) { Committed = done => Conclude(found, sentAt, done.Zxid) };
         byte[] seen = new MemberRecord
         {
             Lease = _lease.Node, Weight = options.Weight, Data = GroupState.ToText(options.Data), Since = _record.Since,

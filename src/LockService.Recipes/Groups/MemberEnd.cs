@@ -19,7 +19,7 @@ internal sealed class MemberEnd(LeaseServices services, Lease lease, LeaseRecord
         BoundKeys? bound = null;
         while (true)
         {
-            var unit = new CommitUnit(lease.Resource.Path);
+            var unit = new AtomicWrite(lease.Resource.Path);
             bound?.AddTo(unit);
             int before = unit.Operations.Count;
             for (int i = 0; i < nodes.Count; i++)
@@ -73,7 +73,7 @@ internal sealed class MemberEnd(LeaseServices services, Lease lease, LeaseRecord
                 Stat? present = await services.Store.ReadAsync((client, token) => client.ExistsAsync(group, token), CancellationToken.None).ConfigureAwait(false);
                 if (present is { ChildCount: 0 })
                 {
-                    await services.Lanes.CommitAsync(new CommitUnit(group).Delete(group, -1), CancellationToken.None).ConfigureAwait(false);
+                    await services.Lanes.CommitAsync(new AtomicWrite(group).Delete(group, -1), CancellationToken.None).ConfigureAwait(false);
                 }
             });
         }

@@ -37,7 +37,7 @@ internal sealed record MemberRecord
     /// Adds writing it to the member's unit. The node that comes and goes with it makes this a change of the directory, of which the group's generation is
     /// made.
     /// </summary>
-    internal void AddChange(CommitUnit unit, LeaseResource group, string member)
+    internal void AddChange(AtomicWrite unit, LeaseResource group, string member)
     {
         string node = group.Child(NodeOf(member));
         unit.Touch(node, ToBytes()).Create($"{node}changed", default, CreateMode.Persistent).Delete($"{node}changed", -1);

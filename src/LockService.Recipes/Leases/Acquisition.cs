@@ -42,13 +42,13 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
         try
         {
             await EnterAsync(caller, cancellation).ConfigureAwait(false);
-            if (_admission.Standing == Standing.Holder && caller.Lease is null)
+            if (_admission.Status == WaiterStatus.Holder && caller.Lease is null)
             {
                 // Another instance has granted the lease, and that was seen before it was heard.
                 services.Grants.Tell(caller, _admission.Seen[0]);
             }
 
-            if (_admission.Standing == Standing.InQueue)
+            if (_admission.Status == WaiterStatus.InQueue)
             {
                 HasQueued = true;
                 await WaitAsync(caller, cancellation).ConfigureAwait(false);
@@ -56,9 +56,9 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
 
             if (caller.Lease is not { } lease)
             {
-                return _admission.Standing == Standing.Conflict ? new AcquireResult.ConversionConflict() : await new Refusal(services, request, _admission.Seen)
+                return _admission.Status == WaiterStatus.Conflict ? new AcquireResult.ConversionConflict() : await new Refusal(services, request, _admission.Seen)
                 {
-                    HasWaited = HasQueued, IsDropped = _admission.Standing == Standing.Dropped,
+                    HasWaited = HasQueued, IsDropped = _admission.Status == WaiterStatus.Dropped,
                 }.DescribeAsync(cancellation).ConfigureAwait(false);
             }
 
@@ -69,13 +69,13 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
         finally
         {
             // One that was taken out of one queue may still stand in others.
-            if (isTold || (caller.Lease is null && _admission.Standing is Standing.Out or Standing.Conflict))
+            if (isTold || (caller.Lease is null && _admission.Status is WaiterStatus.Out or WaiterStatus.Conflict))
             {
                 services.Callers.Remove(caller);
             }
             else
             {
-                services.Calls.Run(() => LeaveAsync(caller, mayReturn: cancellation.IsCancellationRequested && (_admission.Standing != Standing.Full || caller.IsQueued)));
+                services.Calls.Run(() => LeaveAsync(caller, mayReturn: cancellation.IsCancellationRequested && (_admission.Status != WaiterStatus.Full || caller.IsQueued)));
             }
         }
     }
@@ -93,25 +93,25 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
                 cancellation.ThrowIfCancellationRequested();
                 Task news = caller.Changed;
                 await AskAsync(caller, place, mayWait).ConfigureAwait(false);
-                if (_admission.Standing == Standing.InQueue)
+                if (_admission.Status == WaiterStatus.InQueue)
                 {
                     services.Overflow.Admit(_admission.Followers);
                 }
-                else if (_admission.Standing == Standing.Full)
+                else if (_admission.Status == WaiterStatus.Full)
                 {
                     await WaitForRoomAsync(caller, news, cancellation).ConfigureAwait(false);
                 }
             }
-            while (_admission.Standing == Standing.Open || (_admission.Standing == Standing.Full && !caller.IsQueued && Left > TimeSpan.Zero));
+            while (_admission.Status == WaiterStatus.Open || (_admission.Status == WaiterStatus.Full && !caller.IsQueued && Left > TimeSpan.Zero));
         }
         finally
         {
             services.Overflow.Remove(caller);
         }
 
-        if (_admission.Standing == Standing.Full)
+        if (_admission.Status == WaiterStatus.Full)
         {
-            _admission.Standing = Standing.InQueue;
+            _admission.Status = WaiterStatus.InQueue;
             if (!caller.IsQueued)
             {
                 // Its time is over; but somebody may have taken it along at the last moment.
@@ -120,7 +120,7 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
         }
 
         caller.IsQueued = true;
-        if (heard != services.Grants.Begun && _admission.Standing == Standing.InQueue)
+        if (heard != services.Grants.Begun && _admission.Status == WaiterStatus.InQueue)
         {
             await services.Grants.LookAsync(caller, cancellation).ConfigureAwait(false);
         }
@@ -141,11 +141,11 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
         }
         catch (StoreUnavailableException e) when (e.IsOvertaken && Left > TimeSpan.Zero)
         {
-            _admission.Standing = Standing.Open;
+            _admission.Status = WaiterStatus.Open;
         }
         catch (CoordinationException e) when (e is not EffectUnknownException && caller.Overflow is null)
         {
-            _admission.Standing = Standing.Out;
+            _admission.Status = WaiterStatus.Out;
             throw;
         }
     }
@@ -215,7 +215,7 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
 
         if (caller.IsDropped)
         {
-            _admission.Standing = Standing.Dropped;
+            _admission.Status = WaiterStatus.Dropped;
             _admission.Seen = await ReadAsync(cancellation).ConfigureAwait(false);
             return true;
         }
@@ -283,7 +283,7 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
             },
             services.Lanes.NewDeadline()).ConfigureAwait(false);
         bool isHolder = before[0].HolderOf(request.Node) is not null;
-        _admission.Standing = isHolder || !caller.IsQueued || Array.TrueForAll(before, queue => queue.Waiters.Any(one => one.Node == request.Node)) ? Standing.Out : Standing.Dropped;
+        _admission.Status = isHolder || !caller.IsQueued || Array.TrueForAll(before, queue => queue.Waiters.Any(one => one.Node == request.Node)) ? WaiterStatus.Out : WaiterStatus.Dropped;
         if (isHolder)
         {
             services.Grants.Tell(caller, before[0]);

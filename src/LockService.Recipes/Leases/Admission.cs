@@ -8,7 +8,7 @@ internal sealed class Admission(LeaseServices services, LeaseRequest request)
 {
     private readonly AcquireOptions _options = request.Options;
 
-    internal Standing Standing { get; set; }
+    internal WaiterStatus Status { get; set; }
 
     /// <summary>The queues as the caller has left them, or as they were when it was refused.</summary>
     internal LeaseQueue[] Seen { get; set; } = [];
@@ -27,7 +27,7 @@ internal sealed class Admission(LeaseServices services, LeaseRequest request)
         if (caller.IsDropped)
         {
             // Another instance has carried the request out.
-            Standing = Standing.Dropped;
+            Status = WaiterStatus.Dropped;
             return queues;
         }
 
@@ -36,7 +36,7 @@ internal sealed class Admission(LeaseServices services, LeaseRequest request)
             bool isLost = conversion.Rewrite is null || queues[0].HolderOf(own) is null;
             if (isLost || queues[0].IsConvertedBesides(own))
             {
-                Standing = isLost ? Standing.Dropped : Standing.Conflict;
+                Status = isLost ? WaiterStatus.Dropped : WaiterStatus.Conflict;
                 return Without(queues);
             }
         }
@@ -46,7 +46,7 @@ internal sealed class Admission(LeaseServices services, LeaseRequest request)
         {
             if (_options.Permits > 0 && !LeaseQueue.TryPrepare(ref next[i], _options.Permits, _options.Limit))
             {
-                Standing = Standing.Out;
+                Status = WaiterStatus.Out;
                 return queues;
             }
 
@@ -56,25 +56,25 @@ internal sealed class Admission(LeaseServices services, LeaseRequest request)
             if (mayWait && request.Conversion is null && entered.Waiters.Count > queues[i].Waiters.Count
                 && (services.Overflow.IsBehind(request.Resources[i].Path, caller) || (queues[i].IsFull && !next[i].IsReadyFor(request.Node))))
             {
-                (Standing, FullPath) = (Standing.Full, request.Resources[i].Path);
+                (Status, FullPath) = (WaiterStatus.Full, request.Resources[i].Path);
                 return queues;
             }
         }
 
         if (Array.TrueForAll(next, queue => queue.IsReadyFor(request.Node)))
         {
-            Standing = Standing.Holder;
+            Status = WaiterStatus.Holder;
             return [.. next.Select(queue => request.Conversion is null ? queue.Take(request.Node) : queue.Convert(request.Node, request.Conversion.Rewrite))];
         }
 
         if (Array.Exists(next, queue => queue.Holders.Count(one => one.Grant is not null) >= LeaseQueue.MaxGrants))
         {
             // There may be room for it in the next write, behind those whose turn comes first. The instance that was to grant them their leases may be gone.
-            Standing = Standing.Open;
+            Status = WaiterStatus.Open;
             return [.. queues.Select(queue => queue.Advance())];
         }
 
-        Standing = mayWait ? Standing.InQueue : Standing.Out;
+        Status = mayWait ? WaiterStatus.InQueue : WaiterStatus.Out;
         if (mayWait && next.Length == 1)
         {
             (next[0], Followers) = services.Overflow.Follow(caller, next[0], place);
@@ -89,7 +89,7 @@ internal sealed class Admission(LeaseServices services, LeaseRequest request)
 }
 
 /// <summary>Where a caller stands.</summary>
-internal enum Standing
+internal enum WaiterStatus
 {
     /// <summary>Nobody knows yet.</summary>
     Open,

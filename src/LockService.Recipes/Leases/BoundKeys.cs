@@ -12,7 +12,7 @@ namespace LockService.Recipes.Leases;
 /// </summary>
 internal sealed class BoundKeys
 {
-    private readonly List<(string Binding, string Key, RegisterNode<ConfigKey?> Register)> _keys = [];
+    private readonly List<(string Binding, string Key, DocumentNode<ConfigKey?> Document)> _keys = [];
     private readonly ConfigBodies _bodies;
     private BoundContender[] _contenders = [];
 
@@ -49,19 +49,19 @@ internal sealed class BoundKeys
     /// <summary>Adds the removal of all that goes with the leases, on condition that it is still as it was read, and of what names it.</summary>
     /// <param name="unit">The end of the leases.</param>
     /// <param name="hasDelay">Whether a lock delay follows, to which the contenders are left (<see cref="LeaveTo"/>).</param>
-    internal void AddTo(CommitUnit unit, bool hasDelay = false)
+    internal void AddTo(AtomicWrite unit, bool hasDelay = false)
     {
         foreach (BoundContender contender in hasDelay ? [] : _contenders)
         {
             contender.AddEndTo(unit);
         }
 
-        foreach ((string binding, string path, RegisterNode<ConfigKey?> register) in _keys)
+        foreach ((string binding, string path, DocumentNode<ConfigKey?> document) in _keys)
         {
             unit.Delete(binding, -1);
-            if (register.Content is { } key && binding.StartsWith($"{key.Newest.BoundTo}/", StringComparison.Ordinal))
+            if (document.Content is { } key && binding.StartsWith($"{key.Newest.BoundTo}/", StringComparison.Ordinal))
             {
-                register.AddChangeTo(unit, default, path);
+                document.AddChangeTo(unit, default, path);
                 foreach (string body in key.BodiesMissingIn(null))
                 {
                     _bodies.AddDeletion(unit, body);
@@ -71,5 +71,5 @@ internal sealed class BoundKeys
     }
 
     /// <summary>Has the contenders go with the lock delay that follows.</summary>
-    internal void LeaveTo(CommitUnit unit, string delay) => Array.ForEach(_contenders, one => one.AddTo(unit, delay));
+    internal void LeaveTo(AtomicWrite unit, string delay) => Array.ForEach(_contenders, one => one.AddTo(unit, delay));
 }

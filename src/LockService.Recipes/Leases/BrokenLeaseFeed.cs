@@ -20,7 +20,7 @@ internal sealed class BrokenLeaseFeed(RecipeServices services) : Feed<BrokenLeas
     internal static string FolderOf(RecipeServices services) => $"{services.Options.Root}/broken";
 
     /// <summary>Adds the notice to the unit that breaks the lease. It is refused until there is a folder (<see cref="EnsureFolderAsync"/>).</summary>
-    internal static void AddNotice(CommitUnit unit, RecipeServices services, long token)
+    internal static void AddNotice(AtomicWrite unit, RecipeServices services, long token)
     {
         string notice = string.Create(CultureInfo.InvariantCulture, $"{FolderOf(services)}/{token}");
         unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);

@@ -22,7 +22,7 @@ internal sealed class DeadlockDetector(LeaseServices services)
     private Task<(List<WaitEdge> Edges, bool IsTruncated)>? _latest;
     private long _usedUntil;
 
-    private RegisterDirectory<LeaseQueue?, bool> Locks => services.Of(LeaseKind.Lock).Queues;
+    private DocumentDirectory<LeaseQueue?, bool> Locks => services.Of(LeaseKind.Lock).Queues;
 
     /// <summary>Reads all waits for locks whose names are wanted. Sees every wait that began before, unless it ended meanwhile.</summary>
     /// <exception cref="StoreUnavailableException">They could not be read in time.</exception>
@@ -94,7 +94,7 @@ internal sealed class DeadlockDetector(LeaseServices services)
     private async Task<(List<WaitEdge> Edges, bool IsTruncated)> ReadEdgesAsync(Func<string, bool> isWanted, CancellationToken cancellation)
     {
         var edges = new List<WaitEdge>();
-        await foreach (IEnumerable<(string Name, RegisterNode<LeaseQueue?> Register)> some in Locks
+        await foreach (IEnumerable<(string Name, DocumentNode<LeaseQueue?> Document)> some in Locks
             .ReadAllAsync(names => names.Where(name => ResourceName.IsValid(name) && isWanted(name)), (_, _) => { }, cancellation).ConfigureAwait(false))
         {
             if (edges.Count >= MaxWaits)
@@ -103,7 +103,7 @@ internal sealed class DeadlockDetector(LeaseServices services)
             }
 
             DateTimeOffset now = services.Clock.GetUtcNow();
-            edges.AddRange(some.SelectMany(one => WaitEdge.Of(one.Name, one.Register.Content!, now)));
+            edges.AddRange(some.SelectMany(one => WaitEdge.Of(one.Name, one.Document.Content!, now)));
         }
 
         return (edges, false);

@@ -16,7 +16,7 @@ internal static class EndingNotice
     /// <summary>
     /// Adds the deletion of a holder: one operation, or, behind a notice that tells why the holder did not end its lease itself, the third one.
     /// </summary>
-    internal static void AddDeletion(CommitUnit unit, string holder, int version, LockEventType? reason)
+    internal static void AddDeletion(AtomicWrite unit, string holder, int version, LockEventType? reason)
     {
         if (reason is not null)
         {

@@ -11,7 +11,7 @@ namespace LockService.Recipes.Leases;
 /// <remarks>
 /// A lease that is on other locks, too, ends on all of them. Only those are meant that were there at the first look: a later holder may have got the lock meanwhile.
 /// </remarks>
-internal sealed partial class ForceRelease(LeaseServices services, LeaseResource resource, BreakOptions options, OutcomeRecord? record)
+internal sealed partial class ForceRelease(LeaseServices services, LeaseResource resource, ForceReleaseOptions options, OutcomeRecord? record)
 {
     /// <summary>Leases that one write ends, so that it stays far below the 1 MiB that ZooKeeper takes.</summary>
     private const int MaxAtOnce = 100;
@@ -38,7 +38,7 @@ internal sealed partial class ForceRelease(LeaseServices services, LeaseResource
         if (record is { IsDone: false, Refusal: ErrorCode.Ok })
         {
             // There was nobody. Its repetition must not end the lease of who came later.
-            var unit = new CommitUnit(resource.Path);
+            var unit = new AtomicWrite(resource.Path);
             record.AddTo(unit, "true"u8);
             await services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false);
         }

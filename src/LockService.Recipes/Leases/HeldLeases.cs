@@ -82,7 +82,7 @@ internal sealed class HeldLeases(LeaseServices services, LeaseKind kind)
         _ => true);
 
     /// <summary>Ends all present leases on a resource. Goes on after the caller has left.</summary>
-    internal Task BreakAsync(string name, BreakOptions options)
+    internal Task ForceReleaseAsync(string name, ForceReleaseOptions options)
     {
         LeaseResource resource = Resource(name);
         ArgumentNullException.ThrowIfNull(options);

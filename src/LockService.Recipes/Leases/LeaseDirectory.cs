@@ -23,7 +23,7 @@ internal sealed class LeaseDirectory
     internal LeaseDirectory(LeaseServices services, LeaseKind kind)
     {
         (_services, _kind, _nodes) = (services, kind, new LeaseNodes(services, kind));
-        Queues = new RegisterDirectory<LeaseQueue?, bool>(
+        Queues = new DocumentDirectory<LeaseQueue?, bool>(
             new(kind.Folder, data => LeaseQueue.Parse(data), queue => queue!.ToBytes(), LeaseRecordJson.Default.Boolean)
             {
                 IsVacant = queue => queue is null or { IsVacant: true },
@@ -33,7 +33,7 @@ internal sealed class LeaseDirectory
             services);
     }
 
-    internal RegisterDirectory<LeaseQueue?, bool> Queues { get; }
+    internal DocumentDirectory<LeaseQueue?, bool> Queues { get; }
 
     /// <summary>The resource of a name.</summary>
     internal LeaseResource this[string name]
@@ -61,7 +61,7 @@ internal sealed class LeaseDirectory
         LeaseQueue seen = LeaseQueue.Empty;
         await Queues.ChangeAsync(
             name,
-            new RegisterChange<LeaseQueue?, bool>(
+            new DocumentChange<LeaseQueue?, bool>(
                 present =>
                 {
                     seen = present.Content ?? LeaseQueue.Empty;
@@ -84,7 +84,7 @@ internal sealed class LeaseDirectory
         gone.ExceptWith(await _services.Presence.LookAsync(deadline).ConfigureAwait(false));
         await Queues.ChangeAsync(
             name,
-            new RegisterChange<LeaseQueue?, bool>(
+            new DocumentChange<LeaseQueue?, bool>(
                 present =>
                 {
                     if (present.Content is not { } queue)
@@ -132,7 +132,7 @@ internal sealed class LeaseDirectory
     {
         if ((await ReadAsync(lease.Resource.Name, CancellationToken.None).ConfigureAwait(false)).HolderOf(lease.Node) is null)
         {
-            var unit = new CommitUnit(lease.Resource.Path);
+            var unit = new AtomicWrite(lease.Resource.Path);
             (await BoundKeys.ReadAsync(_services, [lease.Path], _services.Lanes.NewDeadline()).ConfigureAwait(false)).AddTo(unit);
             await _services.Lanes.CommitAsync(unit.Delete(lease.Path, version), CancellationToken.None).ConfigureAwait(false);
         }
@@ -155,7 +155,7 @@ internal sealed class LeaseDirectory
             return false;
         }
 
-        var unit = new CommitUnit(path);
+        var unit = new AtomicWrite(path);
         unit.Check(path, present.Stat.Version);
         for (int i = 0; i < nodes.Length; i++)
         {

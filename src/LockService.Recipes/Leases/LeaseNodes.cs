@@ -105,7 +105,7 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
             : content.Holders,
     };
 
-    internal override void AddTo(CommitUnit unit, string path, LeaseQueue? before, LeaseQueue? after)
+    internal override void AddTo(AtomicWrite unit, string path, LeaseQueue? before, LeaseQueue? after)
     {
         LeaseQueue old = before ?? LeaseQueue.Empty;
         bool isProved = before is null;
@@ -242,10 +242,10 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
     internal override async Task AskForTurnAsync(string path, Deadline deadline)
     {
         string notice = GrantNews.AskFor(services, kind, LeaseResource.NameOf(path));
-        await services.Lanes.CommitAsync(new CommitUnit(notice).Create(notice, default, CreateMode.Persistent).Delete(notice, -1), deadline, CancellationToken.None).ConfigureAwait(false);
+        await services.Lanes.CommitAsync(new AtomicWrite(notice).Create(notice, default, CreateMode.Persistent).Delete(notice, -1), deadline, CancellationToken.None).ConfigureAwait(false);
     }
 
-    internal override async Task LearnAsync(string path, CommitUnit unit, CommitResult refusal, LeaseQueue? after, Deadline deadline)
+    internal override async Task LearnAsync(string path, AtomicWrite unit, CommitResult refusal, LeaseQueue? after, Deadline deadline)
     {
         // Of several queues that change together, one may be gone.
         after ??= LeaseQueue.Empty;
@@ -255,7 +255,7 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
         {
             Note(_gone, LeaseResource.NameOf(failed), true);
         }
-        else if (failed.StartsWith(KeyedCalls.PathOf(services.Options.Root), StringComparison.Ordinal))
+        else if (failed.StartsWith(IdempotentRequests.PathOf(services.Options.Root), StringComparison.Ordinal))
         {
             if (refusal.Error == ErrorCode.NoNode)
             {
@@ -315,7 +315,7 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
         notes[name] = note;
     }
 
-    private void AddLease(CommitUnit unit, string path, Holder holder)
+    private void AddLease(AtomicWrite unit, string path, Holder holder)
     {
         string lease = $"{path}/{holder.Node}";
         if (holder.Grant is not { } grant)
@@ -344,7 +344,7 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
     }
 
     /// <summary>Has the waiter's instance hear of it. What is granted is refused if that is gone.</summary>
-    private void AddNotice(CommitUnit unit, Waiter waiter, bool isGranted)
+    private void AddNotice(AtomicWrite unit, Waiter waiter, bool isGranted)
     {
         string notice = $"{GrantNews.FolderOf(services)}/{waiter.Node}";
         _ = isGranted ? unit.Check($"{Presence.PathOf(services.Options.Root)}/{waiter.Place}", -1) : unit;

@@ -9,7 +9,7 @@ namespace LockService.Recipes.Leases;
 /// <param name="services">Those of all leases.</param>
 /// <param name="lease">The lease.</param>
 /// <param name="queues">The queues of all that it is on, which take part in the change if it is to end the lease; none if it only depends on it.</param>
-internal sealed class LeasePart(LeaseServices services, Lease lease, IReadOnlyList<BorrowedRegister<LeaseQueue?, bool>> queues) : JointPart(lease.Path)
+internal sealed class LeasePart(LeaseServices services, Lease lease, IReadOnlyList<DocumentParticipant<LeaseQueue?, bool>> queues) : TransactionParticipant(lease.Path)
 {
     /// <summary>The most configuration keys that go with one lease: its end removes them all in its transaction.</summary>
     private const int MaxBoundKeys = 100;
@@ -80,7 +80,7 @@ internal sealed class LeasePart(LeaseServices services, Lease lease, IReadOnlyLi
     /// <summary>A key that goes with the lease is changed or removed by a part of its own, and what binds it, too.</summary>
     internal void Leave(ConfigPart key) => _bound?.Leave(key.Resource);
 
-    internal override void AddTo(CommitUnit unit)
+    internal override void AddTo(AtomicWrite unit)
     {
         if (!_isReleased)
         {

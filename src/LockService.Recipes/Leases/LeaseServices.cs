@@ -91,15 +91,15 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
     {
         if (resources.Count == 1)
         {
-            var change = new RegisterChange<LeaseQueue?, bool>(present => Applied(present, decide([present.Content ?? LeaseQueue.Empty])[0]), endsWrite: false, deadline, record)
+            var change = new DocumentChange<LeaseQueue?, bool>(present => Applied(present, decide([present.Content ?? LeaseQueue.Empty])[0]), endsWrite: false, deadline, record)
             {
                 IsPatient = isPatient,
             };
             return Of(resources[0].Kind).Queues.ChangeAsync(resources[0].Name, change, CancellationToken.None);
         }
 
-        BorrowedRegister<LeaseQueue?, bool>[] parts = [.. resources.Select(one => Of(one.Kind).Queues.Borrow(one.Name))];
-        return new JointChange(this, parts).RunAsync(
+        DocumentParticipant<LeaseQueue?, bool>[] parts = [.. resources.Select(one => Of(one.Kind).Queues.Borrow(one.Name))];
+        return new MultiDocumentTransaction(this, parts).RunAsync(
             () =>
             {
                 LeaseQueue[] next = decide([.. parts.Select(part => part.Present.Content ?? LeaseQueue.Empty)]);
@@ -114,7 +114,7 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
             unit => record?.AddTo(unit, "true"u8),
             deadline);
 
-        static Applied<LeaseQueue?, bool> Applied(RegisterNode<LeaseQueue?> present, LeaseQueue next) =>
+        static Applied<LeaseQueue?, bool> Applied(DocumentNode<LeaseQueue?> present, LeaseQueue next) =>
             new(!ReferenceEquals(next, present.Content ?? LeaseQueue.Empty), next, true);
     }
 
@@ -124,10 +124,10 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
     /// <param name="deadline">By when it must be done.</param>
     /// <param name="record">What is created along with it, if it changes anything; null for nothing.</param>
     /// <param name="endsWrite">Whether no other change may follow in the same write, since the answer tells the version.</param>
-    internal Task<RegisterAnswer<bool>> ChangeOneAsync(LeaseResource resource, Func<LeaseQueue, LeaseQueue?> decide, Deadline deadline, OutcomeRecord? record = null, bool endsWrite = false) =>
+    internal Task<DocumentAnswer<bool>> ChangeOneAsync(LeaseResource resource, Func<LeaseQueue, LeaseQueue?> decide, Deadline deadline, OutcomeRecord? record = null, bool endsWrite = false) =>
         Of(resource.Kind).Queues.ChangeAsync(
             resource.Name,
-            new RegisterChange<LeaseQueue?, bool>(
+            new DocumentChange<LeaseQueue?, bool>(
                 present => decide(present.Content ?? LeaseQueue.Empty) is { } next ? new(true, next, true) : new(false, present.Content, false), endsWrite, deadline, record),
             CancellationToken.None);
 

@@ -59,10 +59,10 @@ internal sealed class LeaseSweep(LeaseServices services, LeaseKind kind)
     private async Task SweepQueuesAsync(SweepRefusals refusals, CancellationToken cancellation)
     {
         IReadOnlySet<string>? places = null;
-        await foreach (IEnumerable<(string Name, RegisterNode<LeaseQueue?> Register)> some in services.Of(kind).Queues.ReadAllAsync(
+        await foreach (IEnumerable<(string Name, DocumentNode<LeaseQueue?> Document)> some in services.Of(kind).Queues.ReadAllAsync(
             Choose, (name, error) => refusals.Add($"the {kind.Name} '{name}'", $"ZooKeeper refuses the call: {error}."), cancellation).ConfigureAwait(false))
         {
-            (string Name, LeaseQueue Queue)[] present = [.. some.Select(one => (one.Name, one.Register.Content!))];
+            (string Name, LeaseQueue Queue)[] present = [.. some.Select(one => (one.Name, one.Document.Content!))];
             await _reader.ObserveAsync(
                 present.SelectMany(one => one.Queue.Holders.Select(holder => holder.Node).Concat(one.Queue.Keeper is { } keeper && Keeper.IsTimed(keeper) ? [keeper] : [])
                     .Select(node => $"{_parent}/{ResourceName.ToNode(one.Name)}/{node}")),

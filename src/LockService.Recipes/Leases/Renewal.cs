@@ -41,7 +41,7 @@ internal sealed class Renewal(LeaseServices services, Lease lease, RenewTerms te
             }
 
             LockGrant grant = ToGrant(renewed, told, old.Held.Token);
-            CommitUnit unit = new CommitUnit(lease.Resource.Path).SetData(_path, renewed.ToBytes(), old.Version);
+            AtomicWrite unit = new AtomicWrite(lease.Resource.Path).SetData(_path, renewed.ToBytes(), old.Version);
             terms.Along?.Invoke(unit);
             record?.AddTo(unit, LeaseOutcome.Of(grant.LeaseId, (long)grant.Ttl.TotalMilliseconds));
             CommitResult result = await services.Lanes.CommitAsync(unit, deadline, cancellation).ConfigureAwait(false);
@@ -131,5 +131,5 @@ internal readonly record struct RenewTerms(TimeSpan? Ttl, bool MayShorten, TimeS
     internal bool IsTakenAgain { get; init; }
 
     /// <summary>Adds what is to be changed together with the lease; null for nothing.</summary>
-    internal Action<CommitUnit>? Along { get; init; }
+    internal Action<AtomicWrite>? Along { get; init; }
 }

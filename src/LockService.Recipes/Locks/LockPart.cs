@@ -6,7 +6,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes;
 
 /// <summary>A lock that is looked at together with other resources. No change can depend on it: conditions are about leases.</summary>
-internal sealed class LockPart(LeaseServices services, LeaseResource resource) : JointPart(resource.Path)
+internal sealed class LockPart(LeaseServices services, LeaseResource resource) : TransactionParticipant(resource.Path)
 {
     internal override IReadOnlyList<string> Nodes => [Resource];
 
@@ -27,5 +27,5 @@ internal sealed class LockPart(LeaseServices services, LeaseResource resource) :
         IsOfMoment = nodes[0]?.Stat.ModifiedZxid == after[0]?.Stat.ModifiedZxid;
     }
 
-    internal override void AddTo(CommitUnit unit) => throw new InvalidOperationException("A lock is only looked at.");
+    internal override void AddTo(AtomicWrite unit) => throw new InvalidOperationException("A lock is only looked at.");
 }

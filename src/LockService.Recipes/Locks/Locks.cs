@@ -15,7 +15,7 @@ namespace LockService.Recipes;
 /// 2. A release, or the end of a lease, grants the next one in the same write, whichever instance it waits at.
 /// 3. Renewing writes the lease's own node, and nothing else. Any instance can do all of it.
 /// 4. A lease that has not changed for its time is ended on that version, by the instance that observed it.
-/// <para><see cref="LeaseDirectory"/> tells the nodes. All changes go through the commit lanes, which find out what became of them (<see cref="CommitLanes"/>). Lost
+/// <para><see cref="LeaseDirectory"/> tells the nodes. All changes go through the commit lanes, which find out what became of them (<see cref="GroupCommitters"/>). Lost
 /// connection and expired session: waiters keep their places until another instance has seen that theirs is gone. Cancelled caller: it leaves the queue; a grant that came
 /// at the same moment is given back, or kept for a repetition under its key.</para>
 /// <para>It does not promise that a holder learns in time that it has lost its lease, nor that waiters survive their instance.</para>
@@ -115,7 +115,7 @@ public sealed class Locks
     /// renew; waiters stay and get the lock in their order. Goes on after the caller has left.
     /// </summary>
     /// <inheritdoc cref="RenewAsync" path="/exception"/>
-    public Task BreakAsync(string name, BreakOptions options) => _leases.BreakAsync(name, options);
+    public Task ForceReleaseAsync(string name, ForceReleaseOptions options) => _leases.ForceReleaseAsync(name, options);
 
     /// <summary>Reads the holders of the lock and its waiters. Reflects every change acknowledged before the call.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>

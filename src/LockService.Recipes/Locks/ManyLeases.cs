@@ -135,7 +135,7 @@ public sealed class ManyLeases
             return;
         }
 
-        var unit = new CommitUnit(record.Path);
+        var unit = new AtomicWrite(record.Path);
         record.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(lost, ManyLeasesJson.Default.Int32Array));
         try
         {

@@ -32,10 +32,10 @@ public sealed class Once
 
     private readonly LeaseServices _services;
     private readonly HeldLeases _leases;
-    private readonly RegisterDirectory<ComputedValue?, CounterOutcome> _values;
-    private readonly OpenFeeds<RegisterEvent> _feeds;
+    private readonly DocumentDirectory<ComputedValue?, CounterOutcome> _values;
+    private readonly OpenFeeds<DocumentEvent> _feeds;
 
-    internal Once(LeaseServices services, OpenFeeds<RegisterEvent> feeds)
+    internal Once(LeaseServices services, OpenFeeds<DocumentEvent> feeds)
     {
         _services = services;
         _leases = new HeldLeases(services, LeaseKind.Once);
@@ -57,7 +57,7 @@ public sealed class Once
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
         await _services.Time.KnownAsync(cancellation).ConfigureAwait(false);
-        RegisterNode<ComputedValue?> present = await _values.GetAsync(key, cancellation).ConfigureAwait(false);
+        DocumentNode<ComputedValue?> present = await _values.GetAsync(key, cancellation).ConfigureAwait(false);
         if (ReaderOf(present.Content) is { } known)
         {
             return known;
@@ -105,8 +105,8 @@ public sealed class Once
     /// <param name="key">The value.</param>
     /// <param name="options">Who does it, and why.</param>
     /// <param name="cancellation">Gives up waiting for the answer.</param>
-    /// <inheritdoc cref="Locks.BreakAsync" path="/exception"/>
-    public Task RemoveAsync(string key, BreakOptions options, CancellationToken cancellation)
+    /// <inheritdoc cref="Locks.ForceReleaseAsync" path="/exception"/>
+    public Task RemoveAsync(string key, ForceReleaseOptions options, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
         LeaseResource resource = _leases.Resource(key);
@@ -178,12 +178,12 @@ public sealed class Once
 
     private async Task<bool> PublishAsync(Lease lease, ReadOnlyMemory<byte> value, TimeSpan ttl, OutcomeRecord? record, Deadline deadline)
     {
-        BorrowedRegister<ComputedValue?, CounterOutcome> register = _values.Borrow(lease.Resource.Name);
-        BorrowedRegister<LeaseQueue?, bool> queue = _services.Of(LeaseKind.Once).Queues.Borrow(lease.Resource.Name);
+        DocumentParticipant<ComputedValue?, CounterOutcome> document = _values.Borrow(lease.Resource.Name);
+        DocumentParticipant<LeaseQueue?, bool> queue = _services.Of(LeaseKind.Once).Queues.Borrow(lease.Resource.Name);
         var loader = new LeasePart(_services, lease, [queue]);
         var computed = new ComputedValue(value, _services.Time.Now, (long)ttl.TotalMilliseconds);
-        return await new JointChange(_services, [register, queue, loader]).RunAsync(
-            () => loader.TryRelease() && register.Apply(_ => new(true, computed, default)).IsEffective,
+        return await new MultiDocumentTransaction(_services, [document, queue, loader]).RunAsync(
+            () => loader.TryRelease() && document.Apply(_ => new(true, computed, default)).IsEffective,
             unit => record?.AddTo(unit, "{}"u8),
             deadline).ConfigureAwait(false) is not null;
     }
@@ -199,7 +199,7 @@ public sealed class Once
     {
         if (record is not null)
         {
-            var unit = new CommitUnit(resource.Path);
+            var unit = new AtomicWrite(resource.Path);
             record.AddTo(unit, "{}"u8);
             await _services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false);
         }

@@ -143,7 +143,7 @@ public sealed class Queues
         cancellation.ThrowIfCancellationRequested();
         return _services.Keyed.RunAsync(
             key,
-            (record, _) => StandInLineAsync(queue, new Taker(max, lease, owner, Deadline.After(wait, _services.Clock).Timestamp, record, liveness), wait, cancellation),
+            (record, _) => StandInLineAsync(queue, new PendingDequeue(max, lease, owner, Deadline.After(wait, _services.Clock).Timestamp, record, liveness), wait, cancellation),
             async (outcome, deadline) =>
                 (await Calls(queue).RepeatAsync(QueueOutcome.Parse(outcome.Json), lease, deadline).ConfigureAwait(false), true));
     }
@@ -328,7 +328,7 @@ public sealed class Queues
     {
         if (_queues.TryGetValue(tree.Name, out LocalQueue? queue))
         {
-            queue.Dispenser.Returned(tree.Life, messages, done);
+            queue.DequeueLoop.Returned(tree.Life, messages, done);
         }
     }
 
@@ -348,11 +348,11 @@ public sealed class Queues
     }
 
     private async Task<IReadOnlyList<LeasedMessage>> StandInLineAsync(
-        LocalQueue queue, Taker taker, TimeSpan wait, CancellationToken cancellation)
+        LocalQueue queue, PendingDequeue taker, TimeSpan wait, CancellationToken cancellation)
     {
         using IDisposable? seat = wait > TimeSpan.Zero ? _services.Seats.Take(1) : null;
-        using CancellationTokenRegistration draining = _services.Draining.UnsafeRegister(static state => ((Dispenser)state!).Signal(), queue.Dispenser);
-        queue.Dispenser.Add(taker);
+        using CancellationTokenRegistration draining = _services.Draining.UnsafeRegister(static state => ((DequeueLoop)state!).Signal(), queue.DequeueLoop);
+        queue.DequeueLoop.Add(taker);
         return await taker.AnswerAsync(cancellation).ConfigureAwait(false);
     }
 
@@ -362,19 +362,19 @@ public sealed class Queues
         internal LocalQueue(string name, QueueServices services, DeliveryMoves moves)
         {
             Known = new KnownQueue(name, services);
-            Dispenser = new Dispenser(Known, services, moves);
-            Enqueues = new EnqueueLine(Known, services, Dispenser.Enqueued);
+            DequeueLoop = new DequeueLoop(Known, services, moves);
+            Enqueues = new EnqueueLine(Known, services, DequeueLoop.Enqueued);
             Known.Join = Enqueues.Join;
         }
 
         internal KnownQueue Known { get; }
 
         /// <summary>The callers that want messages.</summary>
-        internal Dispenser Dispenser { get; }
+        internal DequeueLoop DequeueLoop { get; }
 
         /// <summary>The callers that put messages into the queue.</summary>
         internal EnqueueLine Enqueues { get; }
 
-        internal bool IsIdle => Enqueues.IsIdle && Dispenser.IsIdle;
+        internal bool IsIdle => Enqueues.IsIdle && DequeueLoop.IsIdle;
     }
 }

@@ -6,7 +6,7 @@ using LockService.Recipes.Engine;
 namespace LockService.Recipes;
 
 /// <summary>
-/// Rate limits as registers: text, numbers with spaces between them. Zeros at the end are left out, and most token buckets have four there. A sliding window has a <c>w</c> in
+/// Rate limits as documents: text, numbers with spaces between them. Zeros at the end are left out, and most token buckets have four there. A sliding window has a <c>w</c> in
 /// front, and then its log: how long ago, and how much.
 /// </summary>
 internal static class RateLimitKind
@@ -20,7 +20,7 @@ internal static class RateLimitKind
     /// <summary>How many numbers a sliding window has before its log.</summary>
     private const int HeadOfWindow = 4;
 
-    internal static RegisterKind<RateLimitLevel?, TakeOutcome> Instance { get; } =
+    internal static DocumentKind<RateLimitLevel?, TakeOutcome> Instance { get; } =
         new("rate-limits", Read, Write, TakeOutcomeJson.Default.TakeOutcome) { IsOver = static (level, now, wall) => level!.IsFull(level.Figures.IsCalendar ? wall : now) };
 
     private static RateLimitLevel? Read(ReadOnlyMemory<byte> data)

@@ -16,7 +16,7 @@ namespace LockService.Recipes;
 /// &lt;root&gt;/rate-limits/&lt;name&gt;   persistent; data = what was taken or left, when, and the figures of the last request; no node = full
 /// &lt;root&gt;/refilled          comes and goes when those who wait have their turns sooner
 /// </code>
-/// They are registers (<see cref="RegisterDirectory{T, TOutcome}"/>): all that take at the same time share a write.
+/// They are documents (<see cref="DocumentDirectory{T, TOutcome}"/>): all that take at the same time share a write.
 /// 1. What has come since the last request is there again, by the <see cref="SharedClock"/>: a wall clock, that of ZooKeeper's leader, counts only for periods of the calendar.
 /// 2. If that is not enough, and the caller may wait for the rest, it takes at once what is still to come, and is answered when that has come. So
 /// callers are served in the order in which they came, on all instances, and waiting costs nothing.
@@ -39,15 +39,15 @@ public sealed class RateLimits
     private const long MostLateMs = 100;
 
     private readonly RecipeServices _services;
-    private readonly RegisterDirectory<RateLimitLevel?, TakeOutcome> _registers;
-    private readonly OpenFeeds<RegisterEvent> _feeds;
+    private readonly DocumentDirectory<RateLimitLevel?, TakeOutcome> _documents;
+    private readonly OpenFeeds<DocumentEvent> _feeds;
     private readonly string _refilled;
 
-    internal RateLimits(RecipeServices services, OpenFeeds<RegisterEvent> feeds)
+    internal RateLimits(RecipeServices services, OpenFeeds<DocumentEvent> feeds)
     {
-        (_services, _registers, _feeds, _refilled) = (services, new(RateLimitKind.Instance, services), feeds, $"{services.Options.Root}/refilled");
-        services.Lanes.Budget.WhenShort(_registers.Path, _registers.RemoveOverAsync);
-        services.Sweeps.Add("the limits", _registers.SweepAsync);
+        (_services, _documents, _feeds, _refilled) = (services, new(RateLimitKind.Instance, services), feeds, $"{services.Options.Root}/refilled");
+        services.Lanes.Budget.WhenShort(_documents.Path, _documents.RemoveOverAsync);
+        services.Sweeps.Add("the limits", _documents.SweepAsync);
     }
 
     /// <summary>Takes from a limit, at once or within <see cref="TakeOptions.Wait"/>.</summary>
@@ -63,7 +63,7 @@ public sealed class RateLimits
         options.ThrowIfInvalid();
         return SeatedAsync(options.Wait, async refills =>
         {
-            RegisterAnswer<TakeOutcome> taken = await _registers.ChangeAsync(
+            DocumentAnswer<TakeOutcome> taken = await _documents.ChangeAsync(
                 name, level => options.ApplyTo(level.Content, Now(options.Figures)), endsWrite: false, answer => answer, key, cancellation).ConfigureAwait(false);
             TakeOutcome outcome = taken.IsEffective
                 ? (await WaitUntilDueAsync([(name, options)], [taken.Outcome], refills, key, cancellation).ConfigureAwait(false))[0]
@@ -130,7 +130,7 @@ public sealed class RateLimits
     public async Task<RateLimitState?> GetAsync(string name, CancellationToken cancellation)
     {
         await _services.Time.KnownAsync(cancellation).ConfigureAwait(false);
-        return (await _registers.GetAsync(name, cancellation).ConfigureAwait(false)).Content is { } level ? StateOf(name, level) : null;
+        return (await _documents.GetAsync(name, cancellation).ConfigureAwait(false)).Content is { } level ? StateOf(name, level) : null;
     }
 
     /// <summary>Lists limits of which something was taken lately, by name, in ordinal order.</summary>
@@ -142,8 +142,8 @@ public sealed class RateLimits
     public async Task<Page<RateLimitState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellation)
     {
         await _services.Time.KnownAsync(cancellation).ConfigureAwait(false);
-        (var items, string? next) = await _registers.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
-        return new Page<RateLimitState>([.. items.Select(item => StateOf(item.Name, item.Register.Content!))], next);
+        (var items, string? next) = await _documents.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
+        return new Page<RateLimitState>([.. items.Select(item => StateOf(item.Name, item.Document.Content!))], next);
     }
 
     private long Now(RateLimitFigures figures) => figures.IsCalendar ? _services.Time.WallMs : _services.Time.Now;
@@ -151,7 +151,7 @@ public sealed class RateLimits
     private async Task<bool> ReturnAsync(string name, Func<RateLimitLevel, RateLimitLevel?> change, KeyedRequest? key, CancellationToken cancellation)
     {
         await _services.Time.KnownAsync(cancellation).ConfigureAwait(false);
-        return await _registers.ChangeAsync(
+        return await _documents.ChangeAsync(
             name,
             level =>
             {
@@ -172,9 +172,9 @@ public sealed class RateLimits
     private async Task<(bool IsEffective, TakeOutcome[] Outcomes)> TakeTogetherAsync(
         IReadOnlyList<(string Name, TakeOptions Options)> limits, OutcomeRecord? record, Deadline deadline)
     {
-        BorrowedRegister<RateLimitLevel?, TakeOutcome>[] levels = [.. limits.Select(one => _registers.Borrow(one.Name))];
+        DocumentParticipant<RateLimitLevel?, TakeOutcome>[] levels = [.. limits.Select(one => _documents.Borrow(one.Name))];
         TakeOutcome[] outcomes = [];
-        CommitResult? written = await new JointChange(_services, levels).RunAsync(
+        CommitResult? written = await new MultiDocumentTransaction(_services, levels).RunAsync(
             () =>
             {
                 bool isTaken = levels.Zip(limits).All(one => HasEnough(one.First, one.Second.Options));
@@ -183,7 +183,7 @@ public sealed class RateLimits
                     (isTaken || !HasEnough(level, one.Options) ? one.Options : one.Options with { Cost = 0 }).ApplyTo(present.Content, Now(one.Options.Figures))).Outcome)];
                 return isTaken && limits.Any(one => one.Options.Cost > 0);
 
-                bool HasEnough(BorrowedRegister<RateLimitLevel?, TakeOutcome> level, TakeOptions options) =>
+                bool HasEnough(DocumentParticipant<RateLimitLevel?, TakeOutcome> level, TakeOptions options) =>
                     options.Allows(options.ApplyTo(level.Look().Content, Now(options.Figures)).Outcome);
             },
             unit => record?.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(outcomes, TakeOutcomeJson.Default.TakeOutcomeArray)),
@@ -202,8 +202,8 @@ public sealed class RateLimits
             return await take(new Refills(null)).ConfigureAwait(false);
         }
 
-        using OpenFeeds<RegisterEvent>.Listener seat =
-            await _feeds.ListenAsync(_refilled, () => new RegisterFeed(_services, _refilled), cancellation).ConfigureAwait(false);
+        using OpenFeeds<DocumentEvent>.Listener seat =
+            await _feeds.ListenAsync(_refilled, () => new DocumentFeed(_services, _refilled), cancellation).ConfigureAwait(false);
         return await take(new Refills(seat.Feed.Log)).ConfigureAwait(false);
     }
 
@@ -247,7 +247,7 @@ public sealed class RateLimits
     {
         try
         {
-            RegisterNode<RateLimitLevel?>[] levels = await Task.WhenAll(taken.Select(one => _registers.GetAsync(one.Name, cancellation))).ConfigureAwait(false);
+            DocumentNode<RateLimitLevel?>[] levels = await Task.WhenAll(taken.Select(one => _documents.GetAsync(one.Name, cancellation))).ConfigureAwait(false);
             return [.. outcomes.Zip(levels, taken).Select(one => one.First.In(one.Second.Content, Now(one.Third.Options.Figures)))];
         }
         catch (Exception e) when (e is StoreUnavailableException or OperationCanceledException)
@@ -258,7 +258,7 @@ public sealed class RateLimits
     }
 
     private Task UndoAsync(IReadOnlyList<(string Name, TakeOptions Options)> taken, TakeOutcome[] outcomes) => Task.WhenAll(
-        taken.Zip(outcomes, (one, outcome) => _registers.MakeUpAsync(one.Name, level => one.Options.Undo(level.Content, outcome))));
+        taken.Zip(outcomes, (one, outcome) => _documents.MakeUpAsync(one.Name, level => one.Options.Undo(level.Content, outcome))));
 
     private RateLimitState StateOf(string name, RateLimitLevel level)
     {
@@ -275,7 +275,7 @@ public sealed class RateLimits
 
     /// <summary>Tells a caller who waits that a limit was refilled since they took or looked last.</summary>
     /// <param name="log">Where that is told; null for a caller who does not want to wait.</param>
-    private sealed class Refills(EventLog<RegisterEvent>? log)
+    private sealed class Refills(EventLog<DocumentEvent>? log)
     {
         private static readonly Task s_never = new TaskCompletionSource().Task;
 
@@ -294,7 +294,7 @@ public sealed class RateLimits
             return true;
         }
 
-        private static Task NextIn(EventLog<RegisterEvent>? log) => log?.Behind(log.End).Grown ?? s_never;
+        private static Task NextIn(EventLog<DocumentEvent>? log) => log?.Behind(log.End).Grown ?? s_never;
     }
 }
 

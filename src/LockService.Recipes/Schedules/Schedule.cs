@@ -14,13 +14,13 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
     /// <summary>What is later than this was missed. Whatever ends a session or restarts an instance takes less.</summary>
     internal static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(10);
 
-    internal static RegisterKind<Schedule?, ScheduleProgress> Kind { get; } = new("schedules", Read, Write, StoredScheduleJson.Default.ScheduleProgress) { ReadAtOnce = 50 };
+    internal static DocumentKind<Schedule?, ScheduleProgress> Kind { get; } = new("schedules", Read, Write, StoredScheduleJson.Default.ScheduleProgress) { ReadAtOnce = 50 };
 
     /// <summary>The next time of a schedule that was written at another one.</summary>
     internal DateTimeOffset NextAt(long writtenAtMs) => Settings.Times.After(DateTimeOffset.FromUnixTimeMilliseconds(Progress.CountsFromMs ?? writtenAtMs));
 
     /// <summary>The schedule with new settings. If its times stay the same, they go on: whoever sets it at each of their starts does not put it off.</summary>
-    internal static Schedule With(ScheduleSettings settings, string? account, RegisterNode<Schedule?> before) => new(
+    internal static Schedule With(ScheduleSettings settings, string? account, DocumentNode<Schedule?> before) => new(
         settings,
         (before.Content?.Progress ?? new()) with
         {

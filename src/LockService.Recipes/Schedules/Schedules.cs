@@ -11,7 +11,7 @@ namespace LockService.Recipes;
 /// <code>
 /// &lt;root&gt;/schedules/&lt;name&gt;   persistent; data = settings and progress, as JSON; no data = no schedule
 /// </code>
-/// They are registers (<see cref="RegisterDirectory{T, TOutcome}"/>).
+/// They are documents (<see cref="DocumentDirectory{T, TOutcome}"/>).
 /// 1. Every instance times every schedule (<see cref="Scheduler"/>), by the clock of ZooKeeper's leader: those of instances do not count.
 /// 2. When a time has come, one transaction enqueues the message and sets the progress behind that time, on the version that was read. So of all attempts, on all
 /// instances, one succeeds. The elected instance makes the first; the others wait a moment, and find that it is done.
@@ -26,20 +26,20 @@ public sealed class Schedules
 
     private readonly RecipeServices _services;
     private readonly Queues _queues;
-    private readonly RegisterDirectory<Schedule?, ScheduleProgress> _registers;
+    private readonly DocumentDirectory<Schedule?, ScheduleProgress> _documents;
     private readonly Counter<long> _missed;
 
     internal Schedules(RecipeServices services, Queues queues)
     {
-        (_services, _queues, _registers) = (services, queues, new(Schedule.Kind, services));
+        (_services, _queues, _documents) = (services, queues, new(Schedule.Kind, services));
         _missed = services.Lanes.Metrics.Meter.CreateCounter<long>("lockservice.schedules.missed", "{gap}", "How often a schedule missed one time or several");
         // Prometheus sees a first one only if there was a 0 before.
         _missed.Add(0);
-        services.Sweeps.Add("the schedules", _registers.SweepAsync);
+        services.Sweeps.Add("the schedules", _documents.SweepAsync);
     }
 
     /// <summary>The node above all schedules.</summary>
-    internal string Path => _registers.Path;
+    internal string Path => _documents.Path;
 
     /// <summary>Makes a schedule, or replaces its settings. Its times go on if they stay the same, and else begin now.</summary>
     /// <param name="name">The schedule; see <see cref="ResourceName"/>.</param>
@@ -61,7 +61,7 @@ public sealed class Schedules
 
         // The change may be made by a round that another caller has begun.
         string? account = StoreAccount.Current;
-        return await _registers.ChangeAsync(
+        return await _documents.ChangeAsync(
             name,
             before => Schedule.With(settings, account, before) is var schedule ? new(true, schedule, schedule.Progress) : default,
             endsWrite: true,
@@ -73,7 +73,7 @@ public sealed class Schedules
     /// <summary>Removes a schedule. What it has enqueued stays.</summary>
     /// <returns>False if there was none.</returns>
     /// <inheritdoc cref="Counters.IncrementAsync" path="/exception"/>
-    public Task<bool> RemoveAsync(string name, KeyedRequest? key, CancellationToken cancellation) => _registers.ChangeAsync(
+    public Task<bool> RemoveAsync(string name, KeyedRequest? key, CancellationToken cancellation) => _documents.ChangeAsync(
         name,
         before => new(before.Content is not null, null, new()),
         endsWrite: true,
@@ -86,7 +86,7 @@ public sealed class Schedules
     /// <exception cref="StoreUnavailableException">It could not be read in time.</exception>
     /// <exception cref="WrongKindException">The node is no schedule.</exception>
     public async Task<ScheduleState?> GetAsync(string name, CancellationToken cancellation) =>
-        await _registers.GetAsync(name, cancellation).ConfigureAwait(false) is { Content: { } schedule } node ? schedule.ToState(name, node.ModifiedAtMs) : null;
+        await _documents.GetAsync(name, cancellation).ConfigureAwait(false) is { Content: { } schedule } node ? schedule.ToState(name, node.ModifiedAtMs) : null;
 
     /// <summary>Lists schedules by name, in ordinal order.</summary>
     /// <param name="prefix">What names must begin with; empty for all.</param>
@@ -96,8 +96,8 @@ public sealed class Schedules
     /// <exception cref="StoreUnavailableException">They could not be read in time.</exception>
     public async Task<Page<ScheduleState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellation)
     {
-        (var items, string? next) = await _registers.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
-        return new Page<ScheduleState>([.. items.Select(item => item.Register.Content!.ToState(item.Name, item.Register.ModifiedAtMs))], next);
+        (var items, string? next) = await _documents.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
+        return new Page<ScheduleState>([.. items.Select(item => item.Document.Content!.ToState(item.Name, item.Document.ModifiedAtMs))], next);
     }
 
     /// <summary>Enqueues the message of a schedule whose time has come, unless another instance has done it.</summary>
@@ -107,15 +107,15 @@ public sealed class Schedules
     /// <param name="now">The present time.</param>
     /// <returns>False if the schedule is another one by now, or its queue is full.</returns>
     /// <exception cref="CoordinationException">It did not happen, or nobody knows. Either way it can be tried again.</exception>
-    internal async Task<bool> EnqueueAsync(string name, RegisterNode<Schedule?> seen, DateTimeOffset due, DateTimeOffset now)
+    internal async Task<bool> EnqueueAsync(string name, DocumentNode<Schedule?> seen, DateTimeOffset due, DateTimeOffset now)
     {
         StoreAccount.Current = seen.Content!.Account;
-        BorrowedRegister<Schedule?, ScheduleProgress> register = _registers.Borrow(name);
+        DocumentParticipant<Schedule?, ScheduleProgress> document = _documents.Borrow(name);
         EnqueuePart queue = _queues.EnqueuePart(seen.Content.Settings.Queue);
         EnqueueCall message = queue.Want([seen.Content.Settings.Message]);
         (Schedule after, bool enqueues) = seen.Content.After(due, now, message);
-        CommitResult? written = await new JointChange(_services, [register, queue]).RunAsync(
-            () => register.Apply(present => new(present.Zxid == seen.Zxid, after, after.Progress)).IsEffective && (!enqueues || queue.TryEnqueue(message)),
+        CommitResult? written = await new MultiDocumentTransaction(_services, [document, queue]).RunAsync(
+            () => document.Apply(present => new(present.Zxid == seen.Zxid, after, after.Progress)).IsEffective && (!enqueues || queue.TryEnqueue(message)),
             _ => { },
             _services.Lanes.NewDeadline()).ConfigureAwait(false);
         _missed.Add(written is not null && now - due > Schedule.Tolerance ? 1 : 0);

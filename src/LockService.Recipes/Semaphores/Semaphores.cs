@@ -52,7 +52,7 @@ public sealed class Semaphores
             {
                 await _services.Shares.RequireRoomAsync(StoreAccount.Current, isNew: false).ConfigureAwait(false);
                 LeaseQueue? next = null;
-                RegisterAnswer<bool> written = await _services.ChangeOneAsync(
+                DocumentAnswer<bool> written = await _services.ChangeOneAsync(
                     resource,
                     queue => next = Holds(condition, queue)
                         ? queue.SetLimit(new PermitLimit(settings.Limit, settings.Members, IsSet: true)).Advance()
@@ -169,7 +169,7 @@ public sealed class Semaphores
     /// <param name="condition">What must hold for it, of what somebody has set.</param>
     /// <param name="key">Under which key the request may be repeated; null for none.</param>
     /// <inheritdoc cref="Locks.RenewAsync" path="/exception"/>
-    public Task<RemoveResult> RemoveAsync(string name, BreakOptions? force, StateCondition condition, KeyedRequest? key)
+    public Task<RemoveResult> RemoveAsync(string name, ForceReleaseOptions? force, StateCondition condition, KeyedRequest? key)
     {
         ArgumentNullException.ThrowIfNull(condition);
         force?.ThrowIfInvalid();

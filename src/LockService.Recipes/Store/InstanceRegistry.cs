@@ -24,7 +24,7 @@ internal sealed class InstanceRegistry(RecipeServices services, Func<Cancellatio
     /// <summary>The node above all instances.</summary>
     internal static string PathOf(string root) => $"{root}/instances";
 
-    /// <summary>Registers this instance, and sweeps from now on whenever it is elected.</summary>
+    /// <summary>Documents this instance, and sweeps from now on whenever it is elected.</summary>
     internal void Start()
     {
         ILogger logger = services.Logs.CreateLogger<InstanceRegistry>();

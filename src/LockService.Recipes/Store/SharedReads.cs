@@ -95,7 +95,7 @@ internal sealed class SharedReads(int bodiesAtOnce = 20)
     }
 
     /// <summary>The reads of one session.</summary>
-    private sealed class Line(ZooKeeperClient client, int maxParts) : RoundLine<Request>(capacity: long.MaxValue)
+    private sealed class Line(ZooKeeperClient client, int maxParts) : BatchingQueue<Request>(capacity: long.MaxValue)
     {
         protected override int Fitting(Queue<Request> waiting)
         {

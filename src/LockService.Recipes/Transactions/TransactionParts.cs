@@ -15,7 +15,7 @@ internal sealed class TransactionParts
     private readonly Configuration _configuration;
     private readonly Queues _queues;
     private readonly IReadOnlyDictionary<string, IReadOnlyList<LockMember>> _locks;
-    private readonly Dictionary<string, JointPart> _parts = [];
+    private readonly Dictionary<string, TransactionParticipant> _parts = [];
     private readonly Dictionary<TransactionOperation.Enqueue, EnqueueCall> _enqueues = new(ReferenceEqualityComparer.Instance);
 
     internal TransactionParts(
@@ -30,7 +30,7 @@ internal sealed class TransactionParts
         }
     }
 
-    internal IReadOnlyCollection<JointPart> All => _parts.Values;
+    internal IReadOnlyCollection<TransactionParticipant> All => _parts.Values;
 
     internal void Prepare(TransactionCondition condition)
     {
@@ -143,12 +143,12 @@ internal sealed class TransactionParts
 
         if (kind == ReadKind.Counter)
         {
-            RegisterNode<long?> counter = Counter(name).Look();
+            DocumentNode<long?> counter = Counter(name).Look();
             return new OperationResult { Value = counter.Content, Version = counter.Zxid ?? 0, ModifiedAt = DateTimeOffset.FromUnixTimeMilliseconds(counter.ModifiedAtMs) };
         }
 
         ConfigPart config = Config(name);
-        RegisterNode<ConfigKey?> key = config.Look();
+        DocumentNode<ConfigKey?> key = config.Look();
         return key.Content is { } content
             ? new OperationResult { Config = Configuration.StateOf(name, content.Newest, key.Zxid ?? 0), Body = config.NewestBody, IsOutdated = config.NewestBody is null && content.Newest.PiecesBytes is null }
             : new OperationResult();
@@ -195,9 +195,9 @@ internal sealed class TransactionParts
         }
     }
 
-    private BorrowedRegister<long?, CounterOutcome> Counter(string name) => PartOf($"counter {name}", () => _counters.Borrow(name));
+    private DocumentParticipant<long?, CounterOutcome> Counter(string name) => PartOf($"counter {name}", () => _counters.Borrow(name));
 
-    private BorrowedRegister<long?, CounterOutcome> Fence(string name) => PartOf($"fence {name}", () => _fences.Borrow(name));
+    private DocumentParticipant<long?, CounterOutcome> Fence(string name) => PartOf($"fence {name}", () => _fences.Borrow(name));
 
     private ConfigPart Config(string key) => PartOf($"config {key}", () => _configuration.Borrow(key));
 
@@ -217,14 +217,14 @@ internal sealed class TransactionParts
         : null;
 
     /// <summary>The queues of all that a lease is on.</summary>
-    private BorrowedRegister<LeaseQueue?, bool>[] QueuesOf(Lease lease) => lease.Resource.Kind == LeaseKind.Group ? []
+    private DocumentParticipant<LeaseQueue?, bool>[] QueuesOf(Lease lease) => lease.Resource.Kind == LeaseKind.Group ? []
         : [.. (_locks.GetValueOrDefault(lease.Id)?.Select(one => one.Name) ?? [lease.Resource.Name])
             .Select(name => PartOf($"queue {lease.Resource.Kind.Folder} {name}", () => _services.Of(lease.Resource.Kind).Queues.Borrow(name)))];
 
     private T PartOf<T>(string resource, Func<T> make)
-        where T : JointPart
+        where T : TransactionParticipant
     {
-        if (!_parts.TryGetValue(resource, out JointPart? part))
+        if (!_parts.TryGetValue(resource, out TransactionParticipant? part))
         {
             _parts.Add(resource, part = make());
         }

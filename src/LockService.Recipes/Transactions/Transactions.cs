@@ -11,8 +11,8 @@ namespace LockService.Recipes;
 /// result at once, and only while it still holds its lock.
 /// </summary>
 /// <remarks>
-/// A transaction is made of the parts that the single changes use (<see cref="JointPart"/>), and mixes with them: at each counter, key, fence and queue it
-/// stands in the same line. <see cref="JointChange"/> tells the steps. Operations act in order, each on what those before it left.
+/// A transaction is made of the parts that the single changes use (<see cref="TransactionParticipant"/>), and mixes with them: at each counter, key, fence and queue it
+/// stands in the same line. <see cref="MultiDocumentTransaction"/> tells the steps. Operations act in order, each on what those before it left.
 /// <para>One that only reads shows one moment, and writes nothing; only such a one can read locks.</para>
 /// </remarks>
 public sealed class Transactions
@@ -144,15 +144,15 @@ public sealed class Transactions
     }
 
     /// <summary>
-    /// Carries out a <see cref="JointChange"/>. While other instances are faster, it leaves its places now and then: who stands behind it there has a simpler
+    /// Carries out a <see cref="MultiDocumentTransaction"/>. While other instances are faster, it leaves its places now and then: who stands behind it there has a simpler
     /// change to make, and succeeds where it does not.
     /// </summary>
-    private async Task<CommitResult?> ChangeAsync(IReadOnlyCollection<JointPart> parts, Func<bool> decide, Action<CommitUnit> addOthers, Deadline deadline)
+    private async Task<CommitResult?> ChangeAsync(IReadOnlyCollection<TransactionParticipant> parts, Func<bool> decide, Action<AtomicWrite> addOthers, Deadline deadline)
     {
         while (true)
         {
             int attempts = 0;
-            CommitResult? written = await new JointChange(_services, parts).RunAsync(() => ++attempts <= AttemptsInTurn && decide(), addOthers, deadline)
+            CommitResult? written = await new MultiDocumentTransaction(_services, parts).RunAsync(() => ++attempts <= AttemptsInTurn && decide(), addOthers, deadline)
                 .ConfigureAwait(false);
             if (attempts <= AttemptsInTurn)
             {
@@ -171,7 +171,7 @@ public sealed class Transactions
         {
             var parts = new TransactionParts(_services, _counters, _fences, _configuration, _queues, reads, s_noLocks);
             OperationResult[] results = [];
-            await new JointChange(_services, parts.All).RunAsync(
+            await new MultiDocumentTransaction(_services, parts.All).RunAsync(
                 () =>
                 {
                     results = [.. reads.Select(parts.Apply)];

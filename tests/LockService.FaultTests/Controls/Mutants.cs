@@ -18,7 +18,7 @@ internal static class Mutants
             Name = "queue-without-version",
             Guard = "A queue is written on the version on which its change was decided.",
             Checker = "log",
-            Edits = [new(Recipes + "Engine/RegisterKind.cs", "unit.SetData(path, Write(after), version)", "unit.Touch(path, Write(after))")],
+            Edits = [new(Recipes + "Engine/DocumentKind.cs", "unit.SetData(path, Write(after), version)", "unit.Touch(path, Write(after))")],
         },
         new()
         {
@@ -162,7 +162,7 @@ internal static class Mutants
             Checker = "partitions",
             Edits =
             [
-                new(Recipes + "Groups/Distribution.cs", "all.SelectMany(share => share.Held.Concat(share.Revoked))", "all.SelectMany(share => share.Held)"),
+                new(Recipes + "Groups/PartitionAssignment.cs", "all.SelectMany(share => share.Held.Concat(share.Revoked))", "all.SelectMany(share => share.Held)"),
             ],
         },
     ];
@@ -175,7 +175,7 @@ internal static class Mutants
             Name = "left-although-all-went-on",
             Guard = "A participant whose time is over, and who is not there any more, looks whether its generation has gone on with it.",
             Checker = "barriers",
-            Edits = [new(Recipes + "Barriers/Attendance.cs", "if (step.State == ParticipantState.Over && _generation is not null", "if (step.State == ParticipantState.Doubtful && _generation is not null")],
+            Edits = [new(Recipes + "Barriers/BarrierArrival.cs", "if (step.State == ParticipantState.Over && _generation is not null", "if (step.State == ParticipantState.Doubtful && _generation is not null")],
         },
     ];
 

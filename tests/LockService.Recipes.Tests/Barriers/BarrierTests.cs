@@ -106,7 +106,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
 
         foreach ((string participant, string key) in new[] { ("a", "ka"), ("b", "kb") })
         {
-            KeyedRequest repetition = KeyedCallsTests.Request(key, participant);
+            KeyedRequest repetition = IdempotentRequestsTests.Request(key, participant);
             var again = await ThroughAsync(_two.Barriers.ArriveAsync("start", new ArriveOptions { Participant = participant, Parties = 2, Key = repetition }, default));
             Assert.True(repetition.Replayed);
             Assert.Equal((first.Generation, "a,b"), (again.Generation, Names(again)));
@@ -134,12 +134,12 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Task<ArriveResult> a = ArriveAsync(_one, "a", 2);
         await ThereAsync(_two, "a");
 
-        await _two.Barriers.BreakAsync("start", KeyedCallsTests.Request("k"));
+        await _two.Barriers.BreakAsync("start", IdempotentRequestsTests.Request("k"));
 
         Assert.Equal(["a"], Assert.IsType<ArriveResult.Incomplete>(await Eventually.CompletesAsync("it is sent away", a)).Arrived);
         a = ArriveAsync(_one, "a", 2);
         await ThereAsync(_two, "a");
-        await _one.Barriers.BreakAsync("start", KeyedCallsTests.Request("k"));
+        await _one.Barriers.BreakAsync("start", IdempotentRequestsTests.Request("k"));
         await ThereAsync(_two, "a");
         await ThroughAsync(ArriveAsync(_two, "b", 2));
         await ThroughAsync(a);
@@ -153,14 +153,14 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Task<ArriveResult> b = ArriveAsync(_two, "b", 3);
         await ThereAsync(_two, "a", "b");
 
-        await _two.Barriers.OpenAsync("start", KeyedCallsTests.Request("k"));
+        await _two.Barriers.OpenAsync("start", IdempotentRequestsTests.Request("k"));
 
         BarrierGeneration together = await ThroughAsync(a);
         Assert.Equal((2, "a,b", together.Generation), (together.Parties, Names(together), (await ThroughAsync(b)).Generation));
         Assert.Equal(together.Generation, (await ThroughAsync(ArriveAsync(_two, "a", 3, key: "ka"))).Generation);
         a = ArriveAsync(_one, "a", 2);
         await ThereAsync(_two, "a");
-        await _one.Barriers.OpenAsync("start", KeyedCallsTests.Request("k"));
+        await _one.Barriers.OpenAsync("start", IdempotentRequestsTests.Request("k"));
         await ThereAsync(_two, "a");
         await ThroughAsync(ArriveAsync(_two, "b", 2));
         await ThroughAsync(a);
@@ -230,7 +230,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
                 barrier,
                 new ArriveOptions
                 {
-                    Participant = $"{number:d4}".PadLeft(200, 'p'), Parties = Barriers.MaxParties, Data = data, Wait = TimeSpan.FromMinutes(5), Key = KeyedCallsTests.Request($"{number}"),
+                    Participant = $"{number:d4}".PadLeft(200, 'p'), Parties = Barriers.MaxParties, Data = data, Wait = TimeSpan.FromMinutes(5), Key = IdempotentRequestsTests.Request($"{number}"),
                 },
                 default))),
             TimeSpan.FromMinutes(4));
@@ -272,7 +272,7 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
                 Parties = parties,
                 Data = Encoding.UTF8.GetBytes(data),
                 Wait = wait ?? TimeSpan.FromMinutes(5),
-                Key = key is null ? null : KeyedCallsTests.Request(key, participant),
+                Key = key is null ? null : IdempotentRequestsTests.Request(key, participant),
             },
             cancellation);
 

@@ -27,7 +27,7 @@ public sealed class EveryBarrierUnitTests(ZooKeeperFixture zookeeper) : IClassFi
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
         await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = KeyedCallsTests.Request("k", scope: "shard") }, default);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") }, default);
         using var hangUp = new CancellationTokenSource();
         Task<ArriveResult>? before = null;
         if (change is not (Change.FirstArrival or Change.KeyedFirstArrival))
@@ -45,13 +45,13 @@ public sealed class EveryBarrierUnitTests(ZooKeeperFixture zookeeper) : IClassFi
                 await ThereAsync(elsewhere);
                 return;
             case Change.Break or Change.KeyedBreak:
-                Task breaking = instance.Barriers.BreakAsync("start", change == Change.KeyedBreak ? KeyedCallsTests.Request("k") : null);
+                Task breaking = instance.Barriers.BreakAsync("start", change == Change.KeyedBreak ? IdempotentRequestsTests.Request("k") : null);
                 await lose(null);
                 await Eventually.CompletesAsync("it is broken", breaking);
                 Assert.IsType<ArriveResult.Incomplete>(await Eventually.CompletesAsync("the participant is sent away", before!));
                 return;
             case Change.Opening or Change.KeyedOpening:
-                Task opening = instance.Barriers.OpenAsync("start", change == Change.KeyedOpening ? KeyedCallsTests.Request("k") : null);
+                Task opening = instance.Barriers.OpenAsync("start", change == Change.KeyedOpening ? IdempotentRequestsTests.Request("k") : null);
                 await lose(null);
                 await Eventually.CompletesAsync("it is open", opening);
                 Assert.Equal("a", Assert.Single((await ThroughAsync(before!)).Participants).Participant);
@@ -79,7 +79,7 @@ public sealed class EveryBarrierUnitTests(ZooKeeperFixture zookeeper) : IClassFi
     private static Task<ArriveResult> ArriveAsync(TestInstance instance, string participant, bool keyed, CancellationToken cancellation = default) =>
         instance.Barriers.ArriveAsync(
             "start",
-            new ArriveOptions { Participant = participant, Parties = 2, Wait = TimeSpan.FromMinutes(5), Key = keyed ? KeyedCallsTests.Request("k", participant) : null },
+            new ArriveOptions { Participant = participant, Parties = 2, Wait = TimeSpan.FromMinutes(5), Key = keyed ? IdempotentRequestsTests.Request("k", participant) : null },
             cancellation);
 
     private static async Task<BarrierGeneration> ThroughAsync(Task<ArriveResult> arrival) =>

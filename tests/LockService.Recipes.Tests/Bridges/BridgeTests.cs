@@ -73,7 +73,7 @@ public sealed class BridgeTests
             "release" => other.Locks.ReleaseAsync("report", grant.LeaseId, null),
             "release of many" => other.Leases.ReleaseAsync([grant.LeaseId], null),
             "transaction" => other.Transactions.RunAsync([], [new TransactionOperation.Release(grant.LeaseId)], [], null, default),
-            "force-release" => other.Locks.BreakAsync("report", new BreakOptions { Caller = "admin" }),
+            "force-release" => other.Locks.ForceReleaseAsync("report", new ForceReleaseOptions { Caller = "admin" }),
             _ => Task.CompletedTask,
         });
 
@@ -123,11 +123,11 @@ public sealed class BridgeTests
         Locks one = site.Start(Bridged).Locks;
         Locks two = site.Start(Bridged).Locks;
         string holder = await EnterAsync(site, "report");
-        Assert.IsType<AcquireResult.Held>(await one.AcquireAsync("report", s_try with { Key = KeyedCallsTests.Request("k") }, default));
+        Assert.IsType<AcquireResult.Held>(await one.AcquireAsync("report", s_try with { Key = IdempotentRequestsTests.Request("k") }, default));
         await site.Observer.DeleteAsync(holder);
 
-        LockGrant grant = await Instances.GrantedAsync(one.AcquireAsync("report", s_try with { Key = KeyedCallsTests.Request("k") }, default));
-        KeyedRequest again = KeyedCallsTests.Request("k");
+        LockGrant grant = await Instances.GrantedAsync(one.AcquireAsync("report", s_try with { Key = IdempotentRequestsTests.Request("k") }, default));
+        KeyedRequest again = IdempotentRequestsTests.Request("k");
         LockGrant same = await Instances.GrantedAsync(two.AcquireAsync("report", s_try with { Key = again }, default));
 
         Assert.True(again.Replayed);

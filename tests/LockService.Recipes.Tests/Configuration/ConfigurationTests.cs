@@ -232,7 +232,7 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
         Assert.Equal("2", await TextAsync(one.Configuration, "a"));
         if (end == "break")
         {
-            await two.Locks.BreakAsync("l", new BreakOptions { Caller = "test" });
+            await two.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "test" });
         }
         else
         {

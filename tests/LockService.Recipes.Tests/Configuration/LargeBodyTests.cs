@@ -143,7 +143,7 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             clock.Advance(TimeSpan.FromMinutes(2));
             await sweeper.SweepAsync(default);
             Assert.Empty((await instance.Direct.GetChildrenAsync(Pieces))!.Names);
-            return await new JointChange(instance.Services, [part]).RunAsync(
+            return await new MultiDocumentTransaction(instance.Services, [part]).RunAsync(
                 () => part.Put(value) is not null, _ => { }, Deadline.After(TimeSpan.FromSeconds(1), TimeProvider.System));
         }));
 

@@ -292,7 +292,7 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     private static Task StandAsync(Elections elections, int count) =>
         Eventually.TrueAsync($"{count} stand", async () => (await elections.GetAsync("e", default)).Candidates.Count == count);
 
-    private static KeyedRequest Key(string key) => KeyedCallsTests.Request(key);
+    private static KeyedRequest Key(string key) => IdempotentRequestsTests.Request(key);
 
     private static string Text(ReadOnlyMemory<byte> value) => Encoding.UTF8.GetString(value.Span);
 }

@@ -29,8 +29,8 @@ public sealed class EveryElectionUnitTests(ZooKeeperFixture zookeeper) : IClassF
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
         await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        KeyedRequest? key = change is Change.KeyedProclamation or Change.KeyedResignationInFavour ? KeyedCallsTests.Request("k") : null;
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = KeyedCallsTests.Request("k", scope: "shard") }, default);
+        KeyedRequest? key = change is Change.KeyedProclamation or Change.KeyedResignationInFavour ? IdempotentRequestsTests.Request("k") : null;
+        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") }, default);
         await elsewhere.Elections.CampaignAsync("before", ElectionTests.Candidate("x"), default);
         Leadership? leader = change == Change.Campaign ? null : await ElectionTests.ElectedAsync(elsewhere.Elections.CampaignAsync("e", ElectionTests.Candidate("old"), default));
         Task<CampaignResult>[] standing = [];

@@ -183,15 +183,15 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
     [Fact]
     public void The_version_that_means_any_version_is_never_expected_and_never_reached()
     {
-        var last = new RegisterNode<long?>(7, -2, 100, 1_000);
+        var last = new DocumentNode<long?>(7, -2, 100, 1_000);
         CommitResult written = new(ErrorCode.Ok, -1, 101) { CommittedAtMs = 1_001 };
 
-        CommitUnit change = last.AddChangeTo(new CommitUnit(Path), "8"u8.ToArray(), Path);
+        AtomicWrite change = last.AddChangeTo(new AtomicWrite(Path), "8"u8.ToArray(), Path);
 
         Assert.Equal(new UnitOperation.Delete(Path, -2), change.Operations[0]);
         Assert.IsType<UnitOperation.Create>(change.Operations[1]);
-        Assert.Equal(new RegisterNode<long?>(8, 0, 101, 1_001), last.After(8, written));
-        Assert.Equal(int.MinValue, new RegisterNode<long?>(7, int.MaxValue, 100, 1_000).After(8, written).Version);
+        Assert.Equal(new DocumentNode<long?>(8, 0, 101, 1_001), last.After(8, written));
+        Assert.Equal(int.MinValue, new DocumentNode<long?>(7, int.MaxValue, 100, 1_000).After(8, written).Version);
     }
 
     private static async Task<List<IncrementResult>> IncrementManyAsync(TestInstance instance, Action answered, CancellationToken enough)

@@ -57,10 +57,10 @@ public sealed class CounterVersionTests : IAsyncLifetime
     public async Task At_version_minus_one_a_change_in_between_is_not_overwritten()
     {
         await using TestInstance instance = await StartAtAsync(-1);
-        var present = new RegisterNode<long?>(100, -1, 0, 0);
+        var present = new DocumentNode<long?>(100, -1, 0, 0);
         await instance.Direct.SetDataAsync(Path, "200"u8.ToArray(), -1);
 
-        CommitResult result = await instance.CommitAsync(present.AddChangeTo(new CommitUnit(Path), "101"u8.ToArray(), Path));
+        CommitResult result = await instance.CommitAsync(present.AddChangeTo(new AtomicWrite(Path), "101"u8.ToArray(), Path));
 
         Assert.Equal(ErrorCode.BadVersion, result.Error);
         Assert.Equal("200", await instance.TextAsync(Path));

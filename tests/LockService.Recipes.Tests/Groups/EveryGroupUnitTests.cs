@@ -37,8 +37,8 @@ public sealed class EveryGroupUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
         await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        KeyedRequest? key = $"{change}".StartsWith("Keyed", StringComparison.Ordinal) ? KeyedCallsTests.Request("k") : null;
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = KeyedCallsTests.Request("k", scope: "shard") }, default);
+        KeyedRequest? key = $"{change}".StartsWith("Keyed", StringComparison.Ordinal) ? IdempotentRequestsTests.Request("k") : null;
+        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") }, default);
         MemberLease other = await GroupTests.JoinedAsync(elsewhere.Groups, "b");
         MemberLease? member = change is Change.Joining or Change.KeyedJoining ? null : await GroupTests.JoinedAsync(elsewhere.Groups, "a", "1");
         PartitionHold[] revoked = change < Change.WorkGivenBack ? [] : await RevokedAsync(elsewhere.Groups, member!, other);

@@ -161,19 +161,19 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
     {
         Groups one = _instances.Start().Groups;
         Groups two = _instances.Start().Groups;
-        var asked = new JoinOptions { Member = "a", Key = KeyedCallsTests.Request("j") };
+        var asked = new JoinOptions { Member = "a", Key = IdempotentRequestsTests.Request("j") };
         MemberLease joined = (await one.JoinAsync("g", asked, default))!;
-        await one.RenewAsync("g", joined.LeaseId, null, "1"u8.ToArray(), KeyedCallsTests.Request("r"), default);
+        await one.RenewAsync("g", joined.LeaseId, null, "1"u8.ToArray(), IdempotentRequestsTests.Request("r"), default);
         await one.RenewAsync("g", joined.LeaseId, null, "2"u8.ToArray(), null, default);
 
-        MemberLease again = (await two.JoinAsync("g", asked with { Key = KeyedCallsTests.Request("j") }, default))!;
-        await two.RenewAsync("g", joined.LeaseId, null, "1"u8.ToArray(), KeyedCallsTests.Request("r"), default);
+        MemberLease again = (await two.JoinAsync("g", asked with { Key = IdempotentRequestsTests.Request("j") }, default))!;
+        await two.RenewAsync("g", joined.LeaseId, null, "1"u8.ToArray(), IdempotentRequestsTests.Request("r"), default);
 
         Assert.Equal((joined.LeaseId, joined.FencingToken), (again.LeaseId, again.FencingToken));
         Assert.Equal("2", Text(Assert.Single((await StateAsync(one)).Members)));
-        Assert.True(await one.LeaveAsync("g", joined.LeaseId, KeyedCallsTests.Request("l")));
-        Assert.True(await two.LeaveAsync("g", joined.LeaseId, KeyedCallsTests.Request("l")));
-        Assert.Null(await two.JoinAsync("g", asked with { Key = KeyedCallsTests.Request("j") }, default));
+        Assert.True(await one.LeaveAsync("g", joined.LeaseId, IdempotentRequestsTests.Request("l")));
+        Assert.True(await two.LeaveAsync("g", joined.LeaseId, IdempotentRequestsTests.Request("l")));
+        Assert.Null(await two.JoinAsync("g", asked with { Key = IdempotentRequestsTests.Request("j") }, default));
         Assert.Empty((await StateAsync(one)).Members);
     }
 

@@ -57,7 +57,7 @@ public sealed class EveryLockUnitTests(ZooKeeperFixture zookeeper) : IClassFixtu
         await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         Scene scene = await PrepareAsync(one, change);
-        await two.CommitAsync(new CommitUnit("/").Check("/", -1));
+        await two.CommitAsync(new AtomicWrite("/").Check("/", -1));
         Func<Task?, Task> lose = Losses.Arrange(one, loss);
 
         Task<string> first = CallAsync(one, change, scene);
@@ -251,7 +251,7 @@ public sealed class EveryLockUnitTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
     private static bool IsKeyed(Change change) => change.ToString().StartsWith("Keyed", StringComparison.Ordinal);
 
-    private static KeyedRequest Key(string key) => KeyedCallsTests.Request(key, scope: "of this test");
+    private static KeyedRequest Key(string key) => IdempotentRequestsTests.Request(key, scope: "of this test");
 
     /// <summary>Where a change begins.</summary>
     /// <param name="Held">The lease that was granted before.</param>

@@ -119,10 +119,10 @@ public sealed class LockConversionTests
     {
         (Coordination one, Coordination two) = (site.Start(), site.Start());
         LockGrant held = await AcquireAsync(one, LockMode.Exclusive);
-        LockGrant first = await ConvertedAsync(one, held, LockMode.Shared, key: KeyedCallsTests.Request("k"));
+        LockGrant first = await ConvertedAsync(one, held, LockMode.Shared, key: IdempotentRequestsTests.Request("k"));
         LockGrant alone = await ConvertedAsync(two, held, LockMode.Exclusive);
 
-        KeyedRequest again = KeyedCallsTests.Request("k");
+        KeyedRequest again = IdempotentRequestsTests.Request("k");
         LockGrant second = await ConvertedAsync(two, held, LockMode.Shared, key: again);
 
         Assert.True(again.Replayed);

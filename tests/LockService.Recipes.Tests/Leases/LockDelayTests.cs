@@ -12,7 +12,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
     private static readonly AcquireOptions s_short = s_try with { Ttl = TimeSpan.FromMilliseconds(500), LockDelay = s_delay };
-    private static readonly BreakOptions s_break = new() { Caller = "admin" };
+    private static readonly ForceReleaseOptions s_break = new() { Caller = "admin" };
     private Instances _instances = null!;
 
     public async Task InitializeAsync() => _instances = await Instances.OnAsync(zooKeeper);
@@ -73,10 +73,10 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 2);
 
-        await locks.BreakAsync("report", s_break);
+        await locks.ForceReleaseAsync("report", s_break);
         await IsClosedAsync("report");
         Assert.IsType<AcquireResult.Held>(await locks.AcquireAsync("report", s_try, default));
-        await locks.BreakAsync("report", s_break);
+        await locks.ForceReleaseAsync("report", s_break);
 
         await Instances.GrantedAsync(waiting);
     }
@@ -86,7 +86,7 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     {
         Locks locks = _instances.Start().Locks;
         await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(10) }, default));
-        await locks.BreakAsync("report", s_break);
+        await locks.ForceReleaseAsync("report", s_break);
         string closure = Assert.Single(await _instances.ContendersAsync("report"));
         Stat stat = (await _instances.Observer.ExistsAsync($"/lockservice/locks/report/{closure}"))!.Value;
         string leaseId = LeaseIds.Of("report", closure);

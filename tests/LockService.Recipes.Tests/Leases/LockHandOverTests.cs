@@ -227,7 +227,7 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         }
     }
 
-    private static KeyedRequest Key(string key) => KeyedCallsTests.Request(key);
+    private static KeyedRequest Key(string key) => IdempotentRequestsTests.Request(key);
 
     private static string PathOf(string key) => $"/lockservice/idempotency/{Key(key).Shard}/{Key(key).Digest}";
 

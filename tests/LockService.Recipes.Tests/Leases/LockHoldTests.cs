@@ -88,12 +88,12 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     public Task Repetitions_under_a_key_do_not_make_a_lease_last_longer_than_it_may(bool ofRenewal) => Scenario.PlayAsync(async site =>
     {
         Locks locks = site.Start().Locks;
-        AcquireOptions options = s_limited with { Ttl = TimeSpan.FromSeconds(4), Key = KeyedCallsTests.Request("a") };
+        AcquireOptions options = s_limited with { Ttl = TimeSpan.FromSeconds(4), Key = IdempotentRequestsTests.Request("a") };
         LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", options, default));
         TimeSpan begin = site.Now;
         if (ofRenewal)
         {
-            await locks.RenewAsync("report", grant.LeaseId, null, KeyedCallsTests.Request("r"), default);
+            await locks.RenewAsync("report", grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default);
         }
 
         LockGrant? again;
@@ -102,8 +102,8 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
             await site.PassAsync(s_pause);
             TimeSpan held = site.Now - begin;
             again = await LateIsNoneAsync(async () => ofRenewal
-                ? await locks.RenewAsync("report", grant.LeaseId, null, KeyedCallsTests.Request("r"), default)
-                : await locks.AcquireAsync("report", options with { Key = KeyedCallsTests.Request("a") }, default) is AcquireResult.Granted(var same) ? same : null);
+                ? await locks.RenewAsync("report", grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default)
+                : await locks.AcquireAsync("report", options with { Key = IdempotentRequestsTests.Request("a") }, default) is AcquireResult.Granted(var same) ? same : null);
             Assert.True(again is null || held + again.Ttl + again.Waited <= options.MaxHold + s_moment, $"after {held}: {again}");
         }
         while (again is not null);
@@ -170,12 +170,12 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         AcquireOptions again = s_try with { LeaseId = held.LeaseId };
         Task struck = instance.Proxy.DropNextReply(RequestKind.Multi);
 
-        await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", again with { Key = keyed ? KeyedCallsTests.Request("k") : null }, default));
+        await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", again with { Key = keyed ? IdempotentRequestsTests.Request("k") : null }, default));
 
         await Eventually.CompletesAsync("the fault struck", struck);
         string name = Assert.Single(await instance.Direct.ContendersAsync("report"));
         Assert.Equal(1, (await instance.Direct.ExistsAsync($"/lockservice/locks/report/{name}"))!.Value.Version);
-        KeyedRequest repeated = KeyedCallsTests.Request("k");
+        KeyedRequest repeated = IdempotentRequestsTests.Request("k");
         await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", again with { Key = repeated }, default));
         Assert.Equal(keyed, repeated.Replayed);
     }

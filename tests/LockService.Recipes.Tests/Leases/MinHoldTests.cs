@@ -137,12 +137,12 @@ public sealed class MinHoldTests
                 Assert.True(await locks.ReleaseAsync("report", first.LeaseId, null, reopens: true));
                 break;
             case "force-released":
-                await locks.BreakAsync("report", new BreakOptions { Caller = "admin" });
+                await locks.ForceReleaseAsync("report", new ForceReleaseOptions { Caller = "admin" });
                 break;
             case "force-released later":
                 await locks.ReleaseAsync("report", first.LeaseId);
                 Assert.IsType<AcquireResult.Held>(await locks.AcquireAsync("report", s_try, default));
-                await locks.BreakAsync("report", new BreakOptions { Caller = "admin" });
+                await locks.ForceReleaseAsync("report", new ForceReleaseOptions { Caller = "admin" });
                 break;
             case "expired":
                 await locks.RenewAsync("report", first.LeaseId, TimeSpan.FromSeconds(1), default);

@@ -147,7 +147,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
         LockGrant grant = await GrantedAsync(granting.MultiLocks.AcquireAsync(Locks("a", "b/shared", "c"), options, default));
         await Instances.GrantedAsync(granting.Locks.AcquireAsync("b", s_try with { Mode = LockMode.Shared }, default));
 
-        await breaking.Locks.BreakAsync(broken, new BreakOptions { Caller = "test" });
+        await breaking.Locks.ForceReleaseAsync(broken, new ForceReleaseOptions { Caller = "test" });
 
         Assert.Null(await granting.MultiLocks.RenewAsync(grant.LeaseId, null, null, default));
         foreach (string name in new[] { "a", "b", "c" })
@@ -185,7 +185,7 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
         await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b", "c"), s_try with { LockDelay = TimeSpan.FromSeconds(60) }, default));
         await _instances.Observer.DeleteAsync($"/lockservice/locks/b/{Assert.Single(await _instances.ContendersAsync("b"))}");
 
-        await instance.Locks.BreakAsync("c", new BreakOptions { Caller = "test" });
+        await instance.Locks.ForceReleaseAsync("c", new ForceReleaseOptions { Caller = "test" });
 
         foreach (string name in new[] { "a", "b", "c" })
         {

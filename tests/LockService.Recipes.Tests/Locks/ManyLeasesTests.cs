@@ -95,10 +95,10 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         string lease = await LockAsync(instance, "a");
-        await instance.ManyLeases.RenewAsync([lease, "x"], TimeSpan.FromSeconds(10), KeyedCallsTests.Request("k"), default);
+        await instance.ManyLeases.RenewAsync([lease, "x"], TimeSpan.FromSeconds(10), IdempotentRequestsTests.Request("k"), default);
         await instance.Locks.RenewAsync("a", lease, TimeSpan.FromMinutes(10), default);
 
-        KeyedRequest repetition = KeyedCallsTests.Request("k");
+        KeyedRequest repetition = IdempotentRequestsTests.Request("k");
         RenewedLeases again = await instance.ManyLeases.RenewAsync([lease, "x"], TimeSpan.FromSeconds(10), repetition, default);
 
         Assert.True(repetition.Replayed);
@@ -106,7 +106,7 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         Assert.Equal(["x"], again.Lost);
         Assert.True((await instance.Locks.GetAsync("a", default)).Holders[0].Remaining > TimeSpan.FromMinutes(5), "the lease became shorter");
         await Assert.ThrowsAsync<IdempotencyMismatchException>(
-            () => instance.ManyLeases.RenewAsync([lease], null, KeyedCallsTests.Request("k", "other"), default));
+            () => instance.ManyLeases.RenewAsync([lease], null, IdempotentRequestsTests.Request("k", "other"), default));
     }
 
     [Fact]
@@ -115,9 +115,9 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         string[] leases = ["x", await LockAsync(one, "a"), await LockAsync(one, "b"), "y"];
-        ReleasedLeases first = await one.ManyLeases.ReleaseAsync(leases, KeyedCallsTests.Request("k"));
+        ReleasedLeases first = await one.ManyLeases.ReleaseAsync(leases, IdempotentRequestsTests.Request("k"));
 
-        KeyedRequest repetition = KeyedCallsTests.Request("k");
+        KeyedRequest repetition = IdempotentRequestsTests.Request("k");
         ReleasedLeases again = await two.ManyLeases.ReleaseAsync(leases, repetition);
 
         Assert.True(repetition.Replayed);
@@ -133,16 +133,16 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
         await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = KeyedCallsTests.Request("r", scope: "shard") }, default);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("r", scope: "shard") }, default);
         string[] leases = [await LockAsync(elsewhere, "a"), await LockAsync(elsewhere, "b")];
 
         Func<Task?, Task> lose = Losses.Arrange(instance, loss);
-        Task<RenewedLeases> renewing = instance.ManyLeases.RenewAsync(leases, TimeSpan.FromMinutes(5), isKeyed ? KeyedCallsTests.Request("r") : null, default);
+        Task<RenewedLeases> renewing = instance.ManyLeases.RenewAsync(leases, TimeSpan.FromMinutes(5), isKeyed ? IdempotentRequestsTests.Request("r") : null, default);
         await lose(null);
         Assert.Equal(leases, (await Eventually.CompletesAsync("they are renewed", renewing)).Renewed.Select(lease => lease.LeaseId));
 
         lose = Losses.Arrange(instance, loss);
-        Task<ReleasedLeases> releasing = instance.ManyLeases.ReleaseAsync(leases, isKeyed ? KeyedCallsTests.Request("e") : null);
+        Task<ReleasedLeases> releasing = instance.ManyLeases.ReleaseAsync(leases, isKeyed ? IdempotentRequestsTests.Request("e") : null);
         await lose(null);
         ReleasedLeases released = await Eventually.CompletesAsync("they are released", releasing);
         Assert.Equal(2, released.Released);

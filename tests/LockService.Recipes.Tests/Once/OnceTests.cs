@@ -58,12 +58,12 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         Once two = _instances.Start().Once;
         LockGrant loader = Loader(await one.GetAsync("k", s_patient, default));
 
-        await two.RemoveAsync("k", new BreakOptions { Caller = "test" }, default);
+        await two.RemoveAsync("k", new ForceReleaseOptions { Caller = "test" }, default);
 
         Assert.False(await one.PublishAsync("k", loader.LeaseId, "1"u8.ToArray(), s_hour, null, default));
         LockGrant second = Loader(await one.GetAsync("k", s_patient, default));
         Assert.True(await one.PublishAsync("k", second.LeaseId, "2"u8.ToArray(), s_hour, null, default));
-        await two.RemoveAsync("k", new BreakOptions { Caller = "test" }, default);
+        await two.RemoveAsync("k", new ForceReleaseOptions { Caller = "test" }, default);
         Loader(await one.GetAsync("k", s_patient, default));
     }
 

@@ -65,7 +65,7 @@ public sealed class EveryQueueUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
         await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         string[] leases = await PrepareAsync(one, change);
-        await two.CommitAsync(new CommitUnit("/").Check("/", -1));
+        await two.CommitAsync(new AtomicWrite("/").Check("/", -1));
         Func<Task?, Task> lose = Losses.Arrange(one, loss);
 
         Task<string>[] calls = [CallAsync(one, change, leases), CallAsync(two, change, leases)];
@@ -100,7 +100,7 @@ public sealed class EveryQueueUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
     /// <summary>Makes what the change needs, and a shard for the record: the loss shall strike the change itself.</summary>
     private static async Task<string[]> PrepareAsync(TestInstance instance, Change change)
     {
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = KeyedCallsTests.Request("k") }, s_never);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("k") }, s_never);
         if (change == Change.FirstSettings)
         {
             // The parents of all queues.
@@ -128,7 +128,7 @@ public sealed class EveryQueueUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
 
     private static async Task<string> CallAsync(TestInstance instance, Change change, string[] leases)
     {
-        KeyedRequest? key = IsKeyed(change) ? KeyedCallsTests.Request("k", scope: "of this test") : null;
+        KeyedRequest? key = IsKeyed(change) ? IdempotentRequestsTests.Request("k", scope: "of this test") : null;
         switch (change)
         {
             case Change.Nack or Change.KeyedNack or Change.LastNack:

@@ -101,7 +101,7 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         TakeOptions patient = new() { Limit = 1, Burst = 1, Window = TimeSpan.FromMinutes(5), Wait = TimeSpan.FromMinutes(10) };
         await limits.TakeAsync("a", patient, null, default);
 
-        foreach (KeyedRequest? key in new[] { null, KeyedCallsTests.Request("k") })
+        foreach (KeyedRequest? key in new[] { null, IdempotentRequestsTests.Request("k") })
         {
             TimeSpan before = (await limits.GetAsync("a", default))!.Reset;
             using var leaving = new CancellationTokenSource();

@@ -70,14 +70,14 @@ public sealed class RateLimitTimeTests
         RateLimits limits = site.Start().RateLimits;
         await limits.TakeAsync("a", s_two with { Cost = 2 }, null, default);
         using var leaving = new CancellationTokenSource();
-        Task<TakeResult> first = limits.TakeAsync("a", s_two with { Cost = 2 }, KeyedCallsTests.Request("k"), leaving.Token);
+        Task<TakeResult> first = limits.TakeAsync("a", s_two with { Cost = 2 }, IdempotentRequestsTests.Request("k"), leaving.Token);
         await site.PassAsync(TimeSpan.FromMilliseconds(100));
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
         await limits.RemoveAsync("a", null, default);
         TimeSpan asked = site.Now;
 
-        Assert.True((await limits.TakeAsync("a", s_two with { Cost = 2 }, KeyedCallsTests.Request("k"), default)).IsAllowed);
+        Assert.True((await limits.TakeAsync("a", s_two with { Cost = 2 }, IdempotentRequestsTests.Request("k"), default)).IsAllowed);
 
         site.AssertTook(asked, TimeSpan.Zero);
     });

@@ -41,7 +41,7 @@ public sealed class EverySemaphoreUnitTests(ZooKeeperFixture zookeeper) : IClass
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
         await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = KeyedCallsTests.Request("k", scope: "shard") }, default);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") }, default);
         Scene scene = await PrepareAsync(instance, elsewhere, change);
 
         Func<Task?, Task> lose = Losses.Arrange(instance, loss);
@@ -112,7 +112,7 @@ public sealed class EverySemaphoreUnitTests(ZooKeeperFixture zookeeper) : IClass
 
     private static async Task<string> CallAsync(Semaphores semaphores, Change change, string? leaseId, int permits = 1)
     {
-        KeyedRequest? key = change.ToString().StartsWith("Keyed", StringComparison.Ordinal) ? KeyedCallsTests.Request("k") : null;
+        KeyedRequest? key = change.ToString().StartsWith("Keyed", StringComparison.Ordinal) ? IdempotentRequestsTests.Request("k") : null;
         switch (change)
         {
             case Change.Renewal:
@@ -122,7 +122,7 @@ public sealed class EverySemaphoreUnitTests(ZooKeeperFixture zookeeper) : IClass
             case Change.Setting or Change.KeyedSetting:
                 return await semaphores.SetAsync("s", new SemaphoreSettings(7), StateCondition.None, key, default) is null ? "refused" : Done;
             case Change.Removal or Change.KeyedForcedRemoval:
-                BreakOptions? force = change == Change.Removal ? null : new BreakOptions { Caller = "me" };
+                ForceReleaseOptions? force = change == Change.Removal ? null : new ForceReleaseOptions { Caller = "me" };
                 return await semaphores.RemoveAsync("s", force, StateCondition.None, key) == RemoveResult.Removed ? Done : "refused";
             default:
                 PermitOptions options = SemaphoreTests.Permits(permits, change == Change.FirstAcquire ? 3 : null) with { Key = key };

@@ -208,9 +208,9 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Task<PermitResult>[] waiting = [_one.AcquireAsync("s", Permits(wait: s_long), default), _two.AcquireAsync("s", Permits(wait: s_long), default)];
         await QueueIsAsync(2);
         Assert.Equal(RemoveResult.InUse, await _two.RemoveAsync("s", null, StateCondition.None, null));
-        Assert.Equal(RemoveResult.ConditionFailed, await _two.RemoveAsync("s", new BreakOptions { Caller = "me" }, new StateCondition(Versions: [1]), null));
+        Assert.Equal(RemoveResult.ConditionFailed, await _two.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, new StateCondition(Versions: [1]), null));
 
-        Assert.Equal(RemoveResult.Removed, await _two.RemoveAsync("s", new BreakOptions { Caller = "me" }, StateCondition.None, null));
+        Assert.Equal(RemoveResult.Removed, await _two.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null));
 
         Assert.Null(await _one.RenewAsync("s", held.LeaseId, null, null, default));
         foreach (Task<PermitResult> one in waiting)
@@ -220,7 +220,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
         await Eventually.TrueAsync("nothing is left", async () => await _one.GetAsync("s", default) is null);
         await GrantedAsync(_one.AcquireAsync("s", Permits(limit: 2, wait: s_long), default));
-        Assert.Equal(RemoveResult.Removed, await _one.RemoveAsync("s", new BreakOptions { Caller = "me" }, StateCondition.None, null));
+        Assert.Equal(RemoveResult.Removed, await _one.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null));
     }
 
     [Fact]
@@ -242,7 +242,7 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     [Fact]
     public async Task Under_a_key_everything_happens_once_and_is_told_again()
     {
-        KeyedRequest Key(string verb) => KeyedCallsTests.Request("k", scope: verb);
+        KeyedRequest Key(string verb) => IdempotentRequestsTests.Request("k", scope: verb);
         SemaphoreState set = (await _one.SetAsync("s", new SemaphoreSettings(2), StateCondition.None, Key("set"), default))!;
         await _two.SetAsync("s", new SemaphoreSettings(3), StateCondition.None, null, default);
         SemaphoreState again = (await _two.SetAsync("s", new SemaphoreSettings(2), StateCondition.None, Key("set"), default))!;

@@ -53,7 +53,7 @@ public sealed class EveryUnitTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
         await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         string[] prepared = await PrepareAsync(one, change);
-        await two.CommitAsync(new CommitUnit("/").Check("/", -1));
+        await two.CommitAsync(new AtomicWrite("/").Check("/", -1));
         Func<Task?, Task> lose = Losses.Arrange(one, loss);
 
         Task<string>[] calls = [CallAsync(one, change, prepared), CallAsync(two, change, prepared)];
@@ -89,7 +89,7 @@ public sealed class EveryUnitTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
     /// <summary>What must be there for the change to be possible, and a shard for the record: the loss shall strike the change itself.</summary>
     private static async Task<string[]> PrepareAsync(TestInstance instance, Change change)
     {
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = KeyedCallsTests.Request("k") }, s_never);
+        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("k") }, s_never);
         switch (change)
         {
             case Change.Increment or Change.KeyedIncrement:
@@ -123,7 +123,7 @@ public sealed class EveryUnitTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
 
     private static async Task<string> CallAsync(TestInstance instance, Change change, string[] prepared)
     {
-        KeyedRequest? key = IsKeyed(change) ? KeyedCallsTests.Request("k", scope: "of this test") : null;
+        KeyedRequest? key = IsKeyed(change) ? IdempotentRequestsTests.Request("k", scope: "of this test") : null;
         switch (change)
         {
             case Change.FirstIncrement or Change.Increment or Change.KeyedIncrement:

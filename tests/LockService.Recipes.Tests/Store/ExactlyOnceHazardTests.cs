@@ -21,11 +21,11 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     public async Task E3_a_copy_of_a_settled_batch_that_arrives_late_is_refused()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.CommitAsync(new CommitUnit("p").Create("/p", default, CreateMode.Persistent));
+        await instance.CommitAsync(new AtomicWrite("p").Create("/p", default, CreateMode.Persistent));
         string marker = $"/lockservice/commit/{Assert.Single((await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names)}";
         int expected = (await instance.Direct.ExistsAsync(marker))!.Value.Version;
         Task cut = instance.Proxy.CutBeforeForwarding(RequestKind.Multi);
-        Assert.True((await instance.CommitAsync(new CommitUnit("p").Create("/p/a", default, CreateMode.Persistent))).Committed);
+        Assert.True((await instance.CommitAsync(new AtomicWrite("p").Create("/p/a", default, CreateMode.Persistent))).Committed);
         Assert.True(cut.IsCompleted);
         await instance.Direct.DeleteAsync("/p/a");
 
@@ -43,8 +43,8 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        var unclaimed = new CommitUnit("c").Create("/c", "5"u8.ToArray(), CreateMode.Persistent).Create("/record", default, CreateMode.Persistent);
-        var again = new CommitUnit("c").Delete("/c", -1).Create("/c", "10"u8.ToArray(), CreateMode.Persistent).Create("/record", default, CreateMode.Persistent);
+        var unclaimed = new AtomicWrite("c").Create("/c", "5"u8.ToArray(), CreateMode.Persistent).Create("/record", default, CreateMode.Persistent);
+        var again = new AtomicWrite("c").Delete("/c", -1).Create("/c", "10"u8.ToArray(), CreateMode.Persistent).Create("/record", default, CreateMode.Persistent);
 
         CommitResult[] results = [await one.CommitAsync(unclaimed), await two.CommitAsync(again)];
 
@@ -124,12 +124,12 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         await one.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2, 3), s_never);
-        await one.CommitAsync(new CommitUnit("/").Check("/", -1));
+        await one.CommitAsync(new AtomicWrite("/").Check("/", -1));
         using var leaving = new CancellationTokenSource();
         Task dropped = one.Proxy.DropNextReply(RequestKind.Multi);
         one.Proxy.Refuse();
         Task<IReadOnlyList<LeasedMessage>> lost = one.Queues.DequeueAsync(
-            "q", 2, TimeSpan.Zero, s_lease, KeyedCallsTests.Request("k"), leaving.Token);
+            "q", 2, TimeSpan.Zero, s_lease, IdempotentRequestsTests.Request("k"), leaving.Token);
         await Eventually.CompletesAsync("the reply is lost", dropped);
         await leaving.CancelAsync();
         one.Proxy.Admit();
@@ -148,7 +148,7 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     public async Task Keyed_messages_are_put_and_removed_once_over_lost_answers(bool sessionToo)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(0), KeyedCallsTests.Request("warm"), s_never);
+        await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(0), IdempotentRequestsTests.Request("warm"), s_never);
 
         IReadOnlyList<string>[] ids = await LosingAsync(instance, sessionToo, key => instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), key, s_never));
         IReadOnlyList<LeasedMessage> all = await instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, s_never);
@@ -167,18 +167,18 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     {
         string key = Guid.NewGuid().ToString();
         Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
-        Task<T> first = call(KeyedCallsTests.Request(key));
+        Task<T> first = call(IdempotentRequestsTests.Request(key));
         if (sessionToo)
         {
             await Eventually.CompletesAsync("the reply is lost", dropped);
             await instance.KillSessionAsync();
         }
 
-        return [await Eventually.CompletesAsync("the call is answered", first), await call(KeyedCallsTests.Request(key))];
+        return [await Eventually.CompletesAsync("the call is answered", first), await call(IdempotentRequestsTests.Request(key))];
     }
 
     private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(Queues queues, string key, TimeSpan lease) =>
-        queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, KeyedCallsTests.Request(key), s_never);
+        queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, IdempotentRequestsTests.Request(key), s_never);
 
     private static string Shown(LeasedMessage message) => $"{message.MessageId} {message.LeaseId} {Encoding.UTF8.GetString(message.Body.Span)}";
 }

@@ -70,7 +70,7 @@ public sealed class KeyedLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper
         {
             try
             {
-                return await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = KeyedCallsTests.Request($"{key}") }, s_never);
+                return await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request($"{key}") }, s_never);
             }
             catch (IdempotencyInProgressException)
             {

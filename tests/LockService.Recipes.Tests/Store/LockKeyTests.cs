@@ -26,7 +26,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Coordination two = _instances.Start();
 
         LockGrant first = await GrantedAsync(one, "k");
-        KeyedRequest request = KeyedCallsTests.Request("k", scope: "l");
+        KeyedRequest request = IdempotentRequestsTests.Request("k", scope: "l");
         LockGrant again = await Instances.GrantedAsync(two.Locks.AcquireAsync("l", Options(request), s_never));
 
         Assert.Equal(first with { ExpiresAt = default }, again with { ExpiresAt = default, Waited = first.Waited });
@@ -57,7 +57,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Task<AcquireResult>[] waiting =
         [
             .. new[] { one, two }.Select(instance => instance.Locks.AcquireAsync(
-                "l", Options(KeyedCallsTests.Request("k", scope: "l")) with { Wait = TimeSpan.FromMinutes(2), Ttl = TimeSpan.FromMinutes(2) }, s_never)),
+                "l", Options(IdempotentRequestsTests.Request("k", scope: "l")) with { Wait = TimeSpan.FromMinutes(2), Ttl = TimeSpan.FromMinutes(2) }, s_never)),
         ];
         await _instances.QueueIsAsync("l", 3);
 
@@ -133,7 +133,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         var ttl = TimeSpan.FromMinutes(5);
         LockGrant held = await GrantedAsync(one, "before", ttl);
         using var connection = new CancellationTokenSource();
-        AcquireOptions options = Options(KeyedCallsTests.Request("k", scope: "l")) with { Wait = TimeSpan.FromSeconds(20), Ttl = ttl };
+        AcquireOptions options = Options(IdempotentRequestsTests.Request("k", scope: "l")) with { Wait = TimeSpan.FromSeconds(20), Ttl = ttl };
         Task<AcquireResult> broken = one.Locks.AcquireAsync("l", options, connection.Token);
         await site.PassAsync(TimeSpan.FromSeconds(1));
         Task<AcquireResult> behind = two.Locks.AcquireAsync("l", new AcquireOptions { Owner = "behind", Wait = TimeSpan.FromMinutes(5) }, s_never);
@@ -157,11 +157,11 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     {
         Coordination instance = _instances.Start();
         LockGrant first = await GrantedAsync(instance, "k", ttl: TimeSpan.FromSeconds(5));
-        await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), KeyedCallsTests.Request("r"), s_never);
+        await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), IdempotentRequestsTests.Request("r"), s_never);
         await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(60), s_never);
 
         LockGrant again = await GrantedAsync(instance, "k", ttl: TimeSpan.FromSeconds(5));
-        LockGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), KeyedCallsTests.Request("r"), s_never);
+        LockGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), IdempotentRequestsTests.Request("r"), s_never);
 
         Assert.Equal(TimeSpan.FromSeconds(5), again.Ttl);
         Assert.Equal(TimeSpan.FromSeconds(5), renewed!.Ttl);
@@ -188,7 +188,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Coordination instance = site.Start();
         await GrantedAsync(instance, "k", ttl: TimeSpan.FromMilliseconds(500));
         await site.Observer.QueueIsAsync("l", 0);
-        KeyedRequest request = KeyedCallsTests.Request("k", scope: "l");
+        KeyedRequest request = IdempotentRequestsTests.Request("k", scope: "l");
 
         AcquireResult again = await instance.Locks.AcquireAsync("l", Options(request, TimeSpan.FromMilliseconds(500)), s_never);
 
@@ -202,7 +202,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     {
         Coordination instance = _instances.Start();
         LockGrant holder = await GrantedAsync(instance, "holder");
-        Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("l", Options(KeyedCallsTests.Request("k", scope: "l")), s_never));
+        Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("l", Options(IdempotentRequestsTests.Request("k", scope: "l")), s_never));
         await instance.Locks.ReleaseAsync("l", holder.LeaseId);
 
         await GrantedAsync(instance, "k");
@@ -214,19 +214,19 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Coordination one = _instances.Start();
         Coordination two = _instances.Start();
         LockGrant grant = await GrantedAsync(one, "k");
-        LockGrant? first = await one.Locks.RenewAsync("l", grant.LeaseId, null, KeyedCallsTests.Request("r"), s_never);
-        LockGrant? again = await two.Locks.RenewAsync("l", grant.LeaseId, null, KeyedCallsTests.Request("r"), s_never);
+        LockGrant? first = await one.Locks.RenewAsync("l", grant.LeaseId, null, IdempotentRequestsTests.Request("r"), s_never);
+        LockGrant? again = await two.Locks.RenewAsync("l", grant.LeaseId, null, IdempotentRequestsTests.Request("r"), s_never);
         Assert.Equal(first! with { ExpiresAt = default }, again! with { ExpiresAt = default });
 
         bool[] released =
         [
-            await one.Locks.ReleaseAsync("l", grant.LeaseId, KeyedCallsTests.Request("x")),
-            await two.Locks.ReleaseAsync("l", grant.LeaseId, KeyedCallsTests.Request("x")),
-            await two.Locks.ReleaseAsync("l", grant.LeaseId, KeyedCallsTests.Request("y")),
+            await one.Locks.ReleaseAsync("l", grant.LeaseId, IdempotentRequestsTests.Request("x")),
+            await two.Locks.ReleaseAsync("l", grant.LeaseId, IdempotentRequestsTests.Request("x")),
+            await two.Locks.ReleaseAsync("l", grant.LeaseId, IdempotentRequestsTests.Request("y")),
         ];
 
         Assert.Equal([true, true, false], released);
-        Assert.Null(await two.Locks.RenewAsync("l", grant.LeaseId, null, KeyedCallsTests.Request("r"), s_never));
+        Assert.Null(await two.Locks.RenewAsync("l", grant.LeaseId, null, IdempotentRequestsTests.Request("r"), s_never));
     }
 
     [Theory]
@@ -241,7 +241,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         await GrantedAsync(one, "warm", name: "other");
         using var leaving = new CancellationTokenSource();
         TimeSpan wait = waited ? TimeSpan.FromSeconds(20) : TimeSpan.Zero;
-        Task<AcquireResult> lost = one.Locks.AcquireAsync("l", Options(KeyedCallsTests.Request("k", scope: "l"), wait: wait), leaving.Token);
+        Task<AcquireResult> lost = one.Locks.AcquireAsync("l", Options(IdempotentRequestsTests.Request("k", scope: "l"), wait: wait), leaving.Token);
         if (waited)
         {
             await _instances.QueueIsAsync("l", 2);
@@ -285,8 +285,8 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         async Task<string> CallAsync(Coordination instance) => verb switch
         {
             "acquire" => (await GrantedAsync(instance, "k")).LeaseId,
-            "renew" => (await instance.Locks.RenewAsync("l", grant!.LeaseId, null, KeyedCallsTests.Request("k"), s_never))!.LeaseId,
-            _ => (await instance.Locks.ReleaseAsync("l", grant!.LeaseId, KeyedCallsTests.Request("k"))).ToString(),
+            "renew" => (await instance.Locks.RenewAsync("l", grant!.LeaseId, null, IdempotentRequestsTests.Request("k"), s_never))!.LeaseId,
+            _ => (await instance.Locks.ReleaseAsync("l", grant!.LeaseId, IdempotentRequestsTests.Request("k"))).ToString(),
         };
     }
 
@@ -294,7 +294,7 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         new() { Owner = "test", Ttl = ttl ?? TimeSpan.FromSeconds(30), Wait = wait, Key = key };
 
     private static Task<LockGrant> GrantedAsync(Coordination instance, string key, TimeSpan? ttl = null, TimeSpan wait = default, string name = "l") =>
-        Instances.GrantedAsync(instance.Locks.AcquireAsync(name, Options(KeyedCallsTests.Request(key, scope: name), ttl, wait), s_never));
+        Instances.GrantedAsync(instance.Locks.AcquireAsync(name, Options(IdempotentRequestsTests.Request(key, scope: name), ttl, wait), s_never));
 
     private Task<LeaseRecord> RecordAsync() => _instances.Observer.RecordAsync("l");
 }

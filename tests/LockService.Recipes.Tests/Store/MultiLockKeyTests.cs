@@ -21,7 +21,7 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Coordination two = _instances.Start();
         LockGrant first = await GrantedAsync(one, "k");
 
-        KeyedRequest request = KeyedCallsTests.Request("k");
+        KeyedRequest request = IdempotentRequestsTests.Request("k");
         LockGrant again = await MultiLockTests.GrantedAsync(two.MultiLocks.AcquireAsync(s_locks, Options(request), default));
 
         Assert.True(request.Replayed);
@@ -77,10 +77,10 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Coordination instance = _instances.Start();
         LockGrant first = await GrantedAsync(instance, "k");
         Assert.IsType<AcquireResult.Held>(
-            await instance.MultiLocks.AcquireAsync(s_locks, Options(KeyedCallsTests.Request("other")), default));
+            await instance.MultiLocks.AcquireAsync(s_locks, Options(IdempotentRequestsTests.Request("other")), default));
         await instance.MultiLocks.ReleaseAsync(first.LeaseId, null);
 
-        AcquireEnded(await instance.MultiLocks.AcquireAsync(s_locks, Options(KeyedCallsTests.Request("k")), default));
+        AcquireEnded(await instance.MultiLocks.AcquireAsync(s_locks, Options(IdempotentRequestsTests.Request("k")), default));
 
         Assert.Empty(await _instances.ContendersAsync("a"));
         await GrantedAsync(instance, "other");
@@ -95,20 +95,20 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Coordination second = _instances.Start();
         MultiLocks two = second.MultiLocks;
         LockGrant grant = await MultiLockTests.GrantedAsync(one.AcquireAsync(s_locks, Options(null), default));
-        LockGrant? first = await one.RenewAsync(grant.LeaseId, null, KeyedCallsTests.Request("r"), default);
-        LockGrant? again = await two.RenewAsync(grant.LeaseId, null, KeyedCallsTests.Request("r"), default);
+        LockGrant? first = await one.RenewAsync(grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default);
+        LockGrant? again = await two.RenewAsync(grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default);
         Assert.Equal((first!.LeaseId, first.FencingToken, first.Ttl), (again!.LeaseId, again.FencingToken, again.Ttl));
 
         bool[] released =
         [
-            await one.ReleaseAsync(grant.LeaseId, KeyedCallsTests.Request("x")),
-            await two.ReleaseAsync(grant.LeaseId, KeyedCallsTests.Request("x")),
-            await two.ReleaseAsync(grant.LeaseId, KeyedCallsTests.Request("y")),
+            await one.ReleaseAsync(grant.LeaseId, IdempotentRequestsTests.Request("x")),
+            await two.ReleaseAsync(grant.LeaseId, IdempotentRequestsTests.Request("x")),
+            await two.ReleaseAsync(grant.LeaseId, IdempotentRequestsTests.Request("y")),
         ];
 
         Assert.Equal([true, true, false], released);
-        Assert.Null(await two.RenewAsync(grant.LeaseId, null, KeyedCallsTests.Request("r"), default));
-        await Assert.ThrowsAsync<IdempotencyMismatchException>(() => two.ReleaseAsync(grant.LeaseId, KeyedCallsTests.Request("x", "another")));
+        Assert.Null(await two.RenewAsync(grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default));
+        await Assert.ThrowsAsync<IdempotencyMismatchException>(() => two.ReleaseAsync(grant.LeaseId, IdempotentRequestsTests.Request("x", "another")));
     }
 
     [Theory]
@@ -150,8 +150,8 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         async Task<string> CallAsync(Coordination instance) => verb switch
         {
             "take" or "wait" => (await GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(30))).LeaseId,
-            "renew" => (await instance.MultiLocks.RenewAsync(grant!.LeaseId, null, KeyedCallsTests.Request("k"), default))!.LeaseId,
-            _ => (await instance.MultiLocks.ReleaseAsync(grant!.LeaseId, KeyedCallsTests.Request("k"))).ToString(),
+            "renew" => (await instance.MultiLocks.RenewAsync(grant!.LeaseId, null, IdempotentRequestsTests.Request("k"), default))!.LeaseId,
+            _ => (await instance.MultiLocks.ReleaseAsync(grant!.LeaseId, IdempotentRequestsTests.Request("k"))).ToString(),
         };
     }
 
@@ -163,7 +163,7 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Coordination two = _instances.Start();
         LockGrant held = await Instances.GrantedAsync(two.Locks.AcquireAsync("b", new AcquireOptions { Owner = "other" }, default));
         using var leaving = new CancellationTokenSource();
-        AcquireOptions options = Options(KeyedCallsTests.Request("k")) with { Wait = TimeSpan.FromSeconds(30) };
+        AcquireOptions options = Options(IdempotentRequestsTests.Request("k")) with { Wait = TimeSpan.FromSeconds(30) };
         Task<AcquireResult> lost = one.MultiLocks.AcquireAsync(s_locks, options, leaving.Token);
         await Eventually.TrueAsync("the waiter watches", () => proxy.Requests.Any(request => request.Kind == RequestKind.GetData));
         Task promoted = proxy.SwallowNextReply(RequestKind.Multi);
@@ -184,5 +184,5 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
     private static Task<LockGrant> GrantedAsync(Coordination instance, string key, TimeSpan? ttl = null, TimeSpan wait = default) =>
         MultiLockTests.GrantedAsync(instance.MultiLocks.AcquireAsync(
-            s_locks, Options(KeyedCallsTests.Request(key)) with { Ttl = ttl ?? TimeSpan.FromSeconds(30), Wait = wait }, default));
+            s_locks, Options(IdempotentRequestsTests.Request(key)) with { Ttl = ttl ?? TimeSpan.FromSeconds(30), Wait = wait }, default));
 }

@@ -79,7 +79,7 @@ public sealed class RandomUnitsTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         {
             for (int i = 0; i < units; i++)
             {
-                (CommitUnit unit, ErrorCode error, int failed, SortedDictionary<string, (string Data, int Version)> after) = Next();
+                (AtomicWrite unit, ErrorCode error, int failed, SortedDictionary<string, (string Data, int Version)> after) = Next();
                 CommitResult result = await instances[random.Next(2)].CommitAsync(unit);
                 Assert.Equal((error, failed), (result.Error, result.FailedIndex));
                 if (result.Committed)
@@ -92,9 +92,9 @@ public sealed class RandomUnitsTests(ZooKeeperFixture zookeeper, ITestOutputHelp
             }
         }
 
-        private (CommitUnit Unit, ErrorCode Error, int Failed, SortedDictionary<string, (string Data, int Version)> After) Next()
+        private (AtomicWrite Unit, ErrorCode Error, int Failed, SortedDictionary<string, (string Data, int Version)> After) Next()
         {
-            var unit = new CommitUnit(directory);
+            var unit = new AtomicWrite(directory);
             var after = new SortedDictionary<string, (string Data, int Version)>(Predicted, StringComparer.Ordinal);
             ErrorCode error = ErrorCode.Ok;
             int failed = -1;
@@ -111,7 +111,7 @@ public sealed class RandomUnitsTests(ZooKeeperFixture zookeeper, ITestOutputHelp
             return (unit, error, failed, after);
         }
 
-        private ErrorCode AddOperation(CommitUnit unit, SortedDictionary<string, (string Data, int Version)> nodes)
+        private ErrorCode AddOperation(AtomicWrite unit, SortedDictionary<string, (string Data, int Version)> nodes)
         {
             string name = $"n{random.Next(5)}";
             string path = $"{directory}/{name}";

@@ -93,14 +93,14 @@ public sealed class RecordSweeperTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public Task An_elected_instance_sweeps_by_itself() => Scenario.PlayAsync(async site =>
     {
         Coordination instance = site.Start();
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = KeyedCallsTests.Request("k") }, s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request("k") }, s_never);
         await site.PassAsync(s_retention - s_moment);
         Assert.Equal(1, await CountAsync(site.Observer));
 
         await site.PassAsync(s_retention);
         Assert.Equal(0, await CountAsync(site.Observer));
 
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = KeyedCallsTests.Request("k") }, s_never);
+        await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request("k") }, s_never);
         Assert.Equal(2, (await instance.Counters.GetAsync("c", s_never))!.Value);
     });
 
@@ -112,7 +112,7 @@ public sealed class RecordSweeperTests(ZooKeeperFixture zookeeper) : IClassFixtu
         Coordination instance = site.Start(o => o with { StoreDeadline = TimeSpan.FromMinutes(1) });
         foreach (int[] keys in Enumerable.Range(0, count).Chunk(4_000))
         {
-            await Task.WhenAll(keys.Select(key => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = KeyedCallsTests.Request($"{key}") }, s_never)));
+            await Task.WhenAll(keys.Select(key => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request($"{key}") }, s_never)));
         }
 
         Assert.Equal(count, await CountAsync(site.Observer));
@@ -138,7 +138,7 @@ public sealed class RecordSweeperTests(ZooKeeperFixture zookeeper) : IClassFixtu
     }
 
     private static Task<IncrementResult> IncrementAsync(TestInstance instance, string key) =>
-        instance.Counters.IncrementAsync("c", new IncrementOptions { Key = KeyedCallsTests.Request(key) }, s_never);
+        instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request(key) }, s_never);
 
     private static Task<int> CountAsync(TestInstance instance) => CountAsync(instance.Direct);
 

@@ -134,7 +134,7 @@ public sealed class RefusedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClass
         Assert.Equal(1, (await counters.GetAsync("c", s_never))!.Value);
     }
 
-    private static KeyedRequest Key(string key, string scope = "l") => KeyedCallsTests.Request(key, scope: scope);
+    private static KeyedRequest Key(string key, string scope = "l") => IdempotentRequestsTests.Request(key, scope: scope);
 
     private static async Task IsUnavailableAsync(Task call)
     {

@@ -144,7 +144,7 @@ internal sealed class OncePlay : IPlay
         TimeSpan invoked = _client.Now;
         Answer<bool> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
         {
-            await service.Once.RemoveAsync(key, new BreakOptions { Caller = "", Key = request }, aborted).ConfigureAwait(false);
+            await service.Once.RemoveAsync(key, new ForceReleaseOptions { Caller = "", Key = request }, aborted).ConfigureAwait(false);
             return new Answer<bool>(Answer<bool>.Ok);
         }).ConfigureAwait(false);
         // It takes several steps: some may have been done even if it was refused.

@@ -18,14 +18,14 @@ internal sealed class KnownQueue(string name, QueueServices services)
     internal KnownTail? Tail => _tail;
 
     /// <summary>Enters the line of those who enqueue. Whoever sets the tail stands in it, too, or would always be late while many enqueue.</summary>
-    internal Func<RoundVisit> Join { get; set; } = null!;
+    internal Func<ExclusiveTurn> Join { get; set; } = null!;
 
     /// <summary>Waits in that line until nobody else of this instance sets the tail.</summary>
     /// <returns>To be disposed of when it was set.</returns>
     /// <exception cref="StoreUnavailableException">The turn has not come in time.</exception>
     internal async Task<IDisposable> TakeTurnAsync(Deadline deadline)
     {
-        RoundVisit visit = Join();
+        ExclusiveTurn visit = Join();
         try
         {
             await visit.Begun.WaitAsync(deadline.Remaining(services.Clock), services.Clock).ConfigureAwait(false);

@@ -15,7 +15,7 @@ internal sealed class AckPart(
     QueueServices services,
     DeliveryMoves moves,
     Func<Deadline, Task<(QueueTree Tree, IReadOnlyDictionary<DeliveryId, SeenDelivery> Held)?>> find)
-    : JointPart($"{QueueTree.New(services.Options.Root, queue).Pointer}/leases")
+    : TransactionParticipant($"{QueueTree.New(services.Options.Root, queue).Pointer}/leases")
 {
     private readonly List<DeliveryMove> _moves = [];
     private (QueueTree Tree, IReadOnlyDictionary<DeliveryId, SeenDelivery> Held)? _found;
@@ -45,13 +45,13 @@ internal sealed class AckPart(
         _found = await find(deadline).ConfigureAwait(false);
     }
 
-    internal override void AddTo(CommitUnit unit)
+    internal override void AddTo(AtomicWrite unit)
     {
         unit.Check(_found!.Value.Tree.Tail, -1);
         moves.AddTo(unit, _found.Value.Tree, _moves);
     }
 
-    internal override Task RecoverAsync(CommitUnit unit, CommitResult refusal, Deadline deadline)
+    internal override Task RecoverAsync(AtomicWrite unit, CommitResult refusal, Deadline deadline)
     {
         services.Writer.IsCorrected(unit, refusal);
         return Task.CompletedTask;

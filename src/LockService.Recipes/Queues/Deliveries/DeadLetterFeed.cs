@@ -14,7 +14,7 @@ internal sealed class DeadLetterFeed(RecipeServices services, string queue, stri
 
     protected override QueueEvent Resync => new(QueueEventType.Resync, queue);
 
-    internal static void AddNotice(CommitUnit unit, QueueTree tree, MessageName name)
+    internal static void AddNotice(AtomicWrite unit, QueueTree tree, MessageName name)
     {
         string notice = $"{tree.Pointer}/{Prefix}{DeliveryId.MessageId(tree.Life, name)}";
         unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);

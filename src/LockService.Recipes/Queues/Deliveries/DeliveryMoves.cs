@@ -59,7 +59,7 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
     internal async Task<CommitResult> MoveAsync(
         QueueTree tree,
         IReadOnlyList<DeliveryMove> moves,
-        Action<CommitUnit>? addParts,
+        Action<AtomicWrite>? addParts,
         Action<CommitResult>? unclaimed,
         Deadline deadline,
         CancellationToken cancellation,
@@ -70,7 +70,7 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
             {
                 // Messages that are leased for the first time take more memory. Those that come back must do so, or would never be delivered.
                 bool begins = moves.Any(move => move is { Before: null, To: not null });
-                CommitUnit unit = tree.NewUnit(unclaimed, begins ? UnitNeed.InUse : UnitNeed.Always, pauses);
+                AtomicWrite unit = tree.NewUnit(unclaimed, begins ? UnitNeed.InUse : UnitNeed.Always, pauses);
                 AddTo(unit, tree, moves);
                 addParts?.Invoke(unit);
                 return unit;
@@ -86,7 +86,7 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
     }
 
     /// <summary>Adds moves to a unit that proves that the queue is there.</summary>
-    internal void AddTo(CommitUnit unit, QueueTree tree, IReadOnlyList<DeliveryMove> moves)
+    internal void AddTo(AtomicWrite unit, QueueTree tree, IReadOnlyList<DeliveryMove> moves)
     {
         foreach (DeliveryMove move in moves)
         {
@@ -116,7 +116,7 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
         }
     }
 
-    private void Add(CommitUnit unit, QueueTree tree, DeliveryMove move)
+    private void Add(AtomicWrite unit, QueueTree tree, DeliveryMove move)
     {
         string delivery = tree.Delivery(move.Name);
         switch (move.Before?.Version, move.To)

@@ -53,9 +53,9 @@ internal sealed class Leasing(QueueServices services, DeliveryMoves moves)
         return LeasingResult.Refused;
     }
 
-    private static void AddRecords(CommitUnit unit, List<TakenMessage> taken)
+    private static void AddRecords(AtomicWrite unit, List<TakenMessage> taken)
     {
-        foreach (IGrouping<Taker, TakenMessage> share in taken.Where(message => message.For.Record is not null).GroupBy(message => message.For))
+        foreach (IGrouping<PendingDequeue, TakenMessage> share in taken.Where(message => message.For.Record is not null).GroupBy(message => message.For))
         {
             share.Key.Record!.AddTo(unit, QueueOutcome.Of(share.Select(message => message.Id.ToLeaseId())));
         }
@@ -101,7 +101,7 @@ internal sealed class Leasing(QueueServices services, DeliveryMoves moves)
             return;
         }
 
-        foreach (IGrouping<Taker, TakenMessage> share in taken.GroupBy(message => message.For))
+        foreach (IGrouping<PendingDequeue, TakenMessage> share in taken.GroupBy(message => message.For))
         {
             var messages = new List<LeasedMessage>();
             var surplus = new List<TakenMessage>();

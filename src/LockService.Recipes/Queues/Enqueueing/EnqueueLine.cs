@@ -13,7 +13,7 @@ namespace LockService.Recipes.Queueing.Enqueueing;
 /// <param name="services">What the steps share.</param>
 /// <param name="enqueued">Is told of the messages of a unit, with the queue's life and the time of the commit.</param>
 internal sealed class EnqueueLine(KnownQueue queue, QueueServices services, Action<string, IReadOnlyList<EnqueuedMessage>, long> enqueued)
-    : RoundLine<EnqueueCall>(MaxWaiting)
+    : BatchingQueue<EnqueueCall>(MaxWaiting)
 {
     /// <summary>Bytes of all calls that wait.</summary>
     private const long MaxWaiting = 64 * 1024 * 1024;
@@ -86,13 +86,13 @@ internal sealed class EnqueueLine(KnownQueue queue, QueueServices services, Acti
             }
 
             var round = new EnqueueRound(tail?.Tree ?? QueueTree.New(services.Options.Root, queue.Name), tail, Round, services.Time.Now);
-            CommitUnit unit = null!;
+            AtomicWrite unit = null!;
             KnownTail after = null!;
             long began = services.Clock.GetTimestamp();
             CommitResult result = await services.Writer.CommitAsync(
                 () =>
                 {
-                    unit = new CommitUnit(round.Tree.Pointer);
+                    unit = new AtomicWrite(round.Tree.Pointer);
                     after = round.AddTo(unit, services.Writer);
                     return unit;
                 },
@@ -114,7 +114,7 @@ internal sealed class EnqueueLine(KnownQueue queue, QueueServices services, Acti
     /// <param name="round">What was enqueued.</param>
     /// <param name="making">The unit that made the queue, for the first caller; null if it was there.</param>
     /// <param name="result">What became of it.</param>
-    private void Charge(EnqueueRound round, CommitUnit? making, CommitResult result)
+    private void Charge(EnqueueRound round, AtomicWrite? making, CommitResult result)
     {
         if (making is not null)
         {

@@ -6,7 +6,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Queueing.Enqueueing;
 
 /// <summary>Puts messages into a queue together with changes of other resources. While it is under way it has the queue's line of callers for itself.</summary>
-internal sealed class EnqueuePart(EnqueueLine line, KnownQueue queue, QueueServices services) : JointPart(QueueTree.New(services.Options.Root, queue.Name).Pointer)
+internal sealed class EnqueuePart(EnqueueLine line, KnownQueue queue, QueueServices services) : TransactionParticipant(QueueTree.New(services.Options.Root, queue.Name).Pointer)
 {
     private readonly List<EnqueueCall> _wanted = [];
     private readonly List<EnqueueCall> _calls = [];
@@ -17,7 +17,7 @@ internal sealed class EnqueuePart(EnqueueLine line, KnownQueue queue, QueueServi
 
     internal override bool IsUsed => _calls.Count > 0;
 
-    internal override RoundVisit? Join() => line.Join();
+    internal override ExclusiveTurn? Join() => line.Join();
 
     /// <summary>Notes messages that may be put into the queue.</summary>
     internal EnqueueCall Want(IReadOnlyList<NewMessage> messages)
@@ -45,13 +45,13 @@ internal sealed class EnqueuePart(EnqueueLine line, KnownQueue queue, QueueServi
         (_tail, _room) = await line.FindRoomAsync(_wanted.Sum(call => (long)call.NewMessages), deadline).ConfigureAwait(false);
     }
 
-    internal override void AddTo(CommitUnit unit)
+    internal override void AddTo(AtomicWrite unit)
     {
         _round = new EnqueueRound(_tail?.Tree ?? QueueTree.New(services.Options.Root, queue.Name), _tail, _calls, services.Time.Now);
         _after = _round.AddTo(unit, services.Writer);
     }
 
-    internal override async Task RecoverAsync(CommitUnit unit, CommitResult refusal, Deadline deadline)
+    internal override async Task RecoverAsync(AtomicWrite unit, CommitResult refusal, Deadline deadline)
     {
         string refused = unit.Operations[refusal.FailedIndex].Path;
         if (_round.KeyAt(refused) is { } user)

@@ -42,7 +42,7 @@ internal sealed class EnqueueRound
 
     /// <summary>Adds to a unit what carries out the calls.</summary>
     /// <returns>The tail after that.</returns>
-    internal KnownTail AddTo(CommitUnit unit, QueueWriter writer)
+    internal KnownTail AddTo(AtomicWrite unit, QueueWriter writer)
     {
         KnownTail after = writer.AddTail(unit, Tree, _tail, _after);
         foreach (EnqueuedMessage message in _messages)

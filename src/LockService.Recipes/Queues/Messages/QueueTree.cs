@@ -96,9 +96,9 @@ internal readonly record struct QueueTree(string Root, string Name, string Life)
     internal string Group(MessageName name) => $"{Groups}/{name.Group.AsSpan(0, 2)}/{name.Group}";
 
     /// <summary>A unit that is refused once the queue was removed; if a number of pauses is given, also if there was another one.</summary>
-    internal CommitUnit NewUnit(Action<CommitResult>? unclaimed = null, UnitNeed ifAdding = UnitNeed.New, int? pauses = null)
+    internal AtomicWrite NewUnit(Action<CommitResult>? unclaimed = null, UnitNeed ifAdding = UnitNeed.New, int? pauses = null)
     {
-        var unit = new CommitUnit(Backlog) { Unclaimed = unclaimed, IfAdding = ifAdding };
+        var unit = new AtomicWrite(Backlog) { Unclaimed = unclaimed, IfAdding = ifAdding };
         return pauses is { } count ? unit.Check(Pauses, count) : unit.Check(Tail, -1);
     }
 }

@@ -11,10 +11,10 @@ namespace LockService.Recipes.Queueing;
 /// </summary>
 /// <remarks>
 /// No containers, which ZooKeeper removes as soon as they are empty: what is put into a directory that was made again a moment after it was
-/// removed may be missing in the lists of a server that was restored from a snapshot (<see cref="CommitUnit.CreateListed"/>). The sweep removes
+/// removed may be missing in the lists of a server that was restored from a snapshot (<see cref="AtomicWrite.CreateListed"/>). The sweep removes
 /// a segment when nothing will ever be put into it again.
 /// </remarks>
-internal sealed class QueueWriter(CommitLanes lanes)
+internal sealed class QueueWriter(GroupCommitters lanes)
 {
     /// <summary>Bounds memory; what was forgotten costs a refusal.</summary>
     private const int MaxKnown = 20_000;
@@ -25,11 +25,11 @@ internal sealed class QueueWriter(CommitLanes lanes)
     /// <summary>Commits a unit; it is built anew whenever a directory is missing, or there already.</summary>
     /// <returns>Committed, or refused because one of its conditions does not hold or one of its parts was refused.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper refuses it for another reason, and would do so again.</exception>
-    internal async Task<CommitResult> CommitAsync(Func<CommitUnit> build, Deadline deadline, CancellationToken cancellation)
+    internal async Task<CommitResult> CommitAsync(Func<AtomicWrite> build, Deadline deadline, CancellationToken cancellation)
     {
         while (true)
         {
-            CommitUnit unit = build();
+            AtomicWrite unit = build();
             CommitResult result = await lanes.CommitAsync(unit, deadline, cancellation).ConfigureAwait(false);
             if (result.Committed)
             {
@@ -51,7 +51,7 @@ internal sealed class QueueWriter(CommitLanes lanes)
     }
 
     /// <summary>A unit was committed that may have made directories.</summary>
-    internal void TakeIn(CommitUnit unit)
+    internal void TakeIn(AtomicWrite unit)
     {
         foreach (UnitOperation made in unit.Operations.Where(operation => operation is UnitOperation.Create && IsDirectory(operation.Path)))
         {
@@ -60,7 +60,7 @@ internal sealed class QueueWriter(CommitLanes lanes)
     }
 
     /// <summary>Adds the creation of a node, and that of the directories above it that are missing.</summary>
-    internal void AddCreation(CommitUnit unit, string path, ReadOnlyMemory<byte> data = default)
+    internal void AddCreation(AtomicWrite unit, string path, ReadOnlyMemory<byte> data = default)
     {
         string directory = ParentOf(path);
         if (!(_directories.TryGetValue(directory, out bool exists) ? exists : !QueueTree.IsSegment(directory)) && !Creates(unit, directory))
@@ -73,7 +73,7 @@ internal sealed class QueueWriter(CommitLanes lanes)
 
     /// <summary>Adds setting a queue's tail, on the version known, or making the queue if there is none.</summary>
     /// <returns>The tail after that.</returns>
-    internal KnownTail AddTail(CommitUnit unit, QueueTree tree, KnownTail? before, TailRecord after)
+    internal KnownTail AddTail(AtomicWrite unit, QueueTree tree, KnownTail? before, TailRecord after)
     {
         if (before is not null)
         {
@@ -96,7 +96,7 @@ internal sealed class QueueWriter(CommitLanes lanes)
     /// Whether a wrong belief was the reason of a refusal. Several units may have been built on it, and each of them is worth another try, not only
     /// the first one to be refused.
     /// </summary>
-    internal bool IsCorrected(CommitUnit unit, CommitResult refusal)
+    internal bool IsCorrected(AtomicWrite unit, CommitResult refusal)
     {
         if (unit.Operations[refusal.FailedIndex] is not UnitOperation.Create { Path: var path })
         {
@@ -118,7 +118,7 @@ internal sealed class QueueWriter(CommitLanes lanes)
 
     private bool IsDirectory(string path) => QueueTree.IsSegment(path) || _directories.ContainsKey(path);
 
-    private static bool Creates(CommitUnit unit, string path) =>
+    private static bool Creates(AtomicWrite unit, string path) =>
         unit.Operations.Any(operation => operation is UnitOperation.Create && operation.Path == path);
 
     private static string ParentOf(string path) => path[..path.LastIndexOf('/')];

@@ -49,7 +49,7 @@ internal sealed class BacklogRemoval(QueueServices services)
     {
         while (paths.Length > 0)
         {
-            var unit = new CommitUnit(tree.Backlog);
+            var unit = new AtomicWrite(tree.Backlog);
             Array.ForEach(paths, path => unit.Delete(path, -1));
             CommitResult result = await services.Lanes.CommitAsync(unit, cancellation).ConfigureAwait(false);
             if (result.Committed)

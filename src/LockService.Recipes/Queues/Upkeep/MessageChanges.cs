@@ -125,7 +125,7 @@ internal sealed class MessageChanges(KnownQueue queue, QueueServices services, D
         CommitResult result = await services.Writer.CommitAsync(
             () =>
             {
-                CommitUnit unit = new(tree.Pointer);
+                AtomicWrite unit = new(tree.Pointer);
                 after = services.Writer.AddTail(unit, tree, tail, tail.Record with { Next = next });
                 services.Writer.AddCreation(unit, tree.Message(name), body[0]?.Data ?? default);
                 moves.AddTo(unit, tree, both);

@@ -25,12 +25,12 @@ internal sealed class QueueChanges(KnownQueue queue, QueueServices services)
             string? maker = tail is null ? StoreAccount.Current : null;
             await services.Shares.RequireRoomAsync(maker, isNew: true).ConfigureAwait(false);
             QueueTree tree = tail?.Tree ?? QueueTree.New(services.Options.Root, queue.Name);
-            CommitUnit unit = null!;
+            AtomicWrite unit = null!;
             KnownTail after = null!;
             CommitResult result = await services.Writer.CommitAsync(
                 () =>
                 {
-                    unit = new CommitUnit(tree.Pointer);
+                    unit = new AtomicWrite(tree.Pointer);
                     after = services.Writer.AddTail(unit, tree, tail, (tail?.Record ?? new TailRecord()) with { Settings = settings });
                     record?.AddTo(unit, QueueOutcome.Of([]));
                     return unit;
@@ -65,7 +65,7 @@ internal sealed class QueueChanges(KnownQueue queue, QueueServices services)
             CommitResult result = await services.Writer.CommitAsync(
                 () =>
                 {
-                    CommitUnit unit = new CommitUnit(tail.Tree.Pointer).SetData(tail.Tree.Tail, after.Record.ToBytes(), tail.Version);
+                    AtomicWrite unit = new AtomicWrite(tail.Tree.Pointer).SetData(tail.Tree.Tail, after.Record.ToBytes(), tail.Version);
                     if (after.Record.Pauses != count)
                     {
                         unit.SetData(tail.Tree.Pauses, default, count);
@@ -105,7 +105,7 @@ internal sealed class QueueChanges(KnownQueue queue, QueueServices services)
                 () =>
                 {
                     // The tail is that of this life only, so that it proves that the pointer still points to it. Its version proves that the settings are the same.
-                    CommitUnit unit = new CommitUnit(tail.Tree.Pointer)
+                    AtomicWrite unit = new AtomicWrite(tail.Tree.Pointer)
                         .Delete(tail.Tree.Tail, condition.Versions is null ? -1 : tail.Version).Delete(tail.Tree.Pointer, -1).Touch(tail.Tree.Pauses);
                     record?.AddTo(unit, QueueOutcome.Of([]));
                     return unit;

@@ -164,7 +164,7 @@ internal sealed class QueueSweep(QueueServices services, DeliveryMoves moves)
     /// <summary>Deletes nodes, all or none. It is refused if one of them was used meanwhile: the next sweep looks anew.</summary>
     private async Task DeleteAsync(QueueTree tree, IEnumerable<(string Path, int Version)> nodes, CancellationToken cancellation)
     {
-        CommitUnit unit = tree.NewUnit();
+        AtomicWrite unit = tree.NewUnit();
         foreach ((string path, int version) in nodes)
         {
             unit.Delete(path, version);

@@ -8,7 +8,7 @@ namespace LockService.Recipes.Store.Commit;
 /// </summary>
 internal sealed class OtherLanes(StoreCalls store, CoordinationOptions options, string instanceId)
 {
-    private readonly string _parent = CommitLanes.PathOf(options.Root);
+    private readonly string _parent = GroupCommitters.PathOf(options.Root);
 
     /// <summary>Reads how far the other instances have come. The same answer again means that they have committed nothing in between.</summary>
     /// <exception cref="StoreUnavailableException">They could not be read.</exception>

@@ -4,9 +4,9 @@ namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
 /// A submitted unit and the caller that waits for its answer. The caller is answered once. If that was before the outcome was known, and the unit
-/// turns out to be committed, <see cref="CommitUnit.Unclaimed"/> is called.
+/// turns out to be committed, <see cref="AtomicWrite.Unclaimed"/> is called.
 /// </summary>
-internal sealed class PendingUnit(CommitUnit unit, long deadline, long submittedAt)
+internal sealed class PendingUnit(AtomicWrite unit, long deadline, long submittedAt)
 {
     private const int Waiting = 0;
     private const int Sent = 1;
@@ -15,7 +15,7 @@ internal sealed class PendingUnit(CommitUnit unit, long deadline, long submitted
     private readonly TaskCompletionSource<CommitResult> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _phase;
 
-    internal CommitUnit Unit => unit;
+    internal AtomicWrite Unit => unit;
 
     /// <summary>When it was submitted, as a timestamp of the clock.</summary>
     internal long SubmittedAt => submittedAt;

@@ -6,7 +6,7 @@ namespace LockService.Recipes.Store.Commit;
 
 /// <summary>Notes samples of what accounts store, past the requests that they come from, and removes those of which nothing is left.</summary>
 /// <remarks><code>&lt;account&gt;/&lt;random&gt;   persistent; data = see <see cref="ShareSample"/></code></remarks>
-internal sealed class ShareSamples(CommitLanes lanes, StoreCalls store) : RoundLine<(string Account, ShareSample Sample)>(MaxWaiting)
+internal sealed class ShareSamples(GroupCommitters lanes, StoreCalls store) : BatchingQueue<(string Account, ShareSample Sample)>(MaxWaiting)
 {
     private const int MaxWaiting = 10_000;
 
@@ -35,7 +35,7 @@ internal sealed class ShareSamples(CommitLanes lanes, StoreCalls store) : RoundL
         {
             string[] paths = [.. names.Select(name => $"{account}/{name}")];
             string[] outdated = await store.ReadAsync((client, token) => FindOutdatedAsync(client, paths, token), cancellation).ConfigureAwait(false);
-            await Task.WhenAll(outdated.Select(path => lanes.CommitAsync(new CommitUnit(path).Delete(path, -1), cancellation))).ConfigureAwait(false);
+            await Task.WhenAll(outdated.Select(path => lanes.CommitAsync(new AtomicWrite(path).Delete(path, -1), cancellation))).ConfigureAwait(false);
         }
     }
 
@@ -43,7 +43,7 @@ internal sealed class ShareSamples(CommitLanes lanes, StoreCalls store) : RoundL
 
     protected override async Task ServeAsync()
     {
-        var unit = new CommitUnit(Round[0].Account) { IfAdding = UnitNeed.Always };
+        var unit = new AtomicWrite(Round[0].Account) { IfAdding = UnitNeed.Always };
         Round.ForEach(one => unit.Create($"{one.Account}/{Chance.Hex(8)}", one.Sample.ToBytes(), CreateMode.Persistent));
         while ((await lanes.CommitAsync(unit, CancellationToken.None).ConfigureAwait(false)).Error == ErrorCode.NoNode)
         {

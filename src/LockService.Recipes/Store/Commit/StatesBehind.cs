@@ -67,7 +67,7 @@ internal sealed class StatesBehind
     /// <param name="nodes">What was read.</param>
     /// <param name="changed">Nodes that units before it change: what was read of them does not count.</param>
     /// <returns>Null if it may yet be committed.</returns>
-    private static CommitResult? RefusalOf(CommitUnit unit, Dictionary<string, Stat?> nodes, HashSet<string> changed)
+    private static CommitResult? RefusalOf(AtomicWrite unit, Dictionary<string, Stat?> nodes, HashSet<string> changed)
     {
         var own = new HashSet<string>();
         foreach ((int index, UnitOperation operation) in unit.Operations.Index())

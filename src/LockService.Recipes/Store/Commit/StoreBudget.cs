@@ -91,13 +91,13 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
     /// <exception cref="QuotaExceededException">There is none.</exception>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not tell in time whether there is.</exception>
     internal Task RequireRoomAsync(int bytes, CancellationToken cancellation) =>
-        _instances is null ? Task.CompletedTask : ThrowIfFullAsync(new CommitUnit("") { GrowsBy = bytes }, StoreLimits.NodeBytes + bytes, cancellation);
+        _instances is null ? Task.CompletedTask : ThrowIfFullAsync(new AtomicWrite("") { GrowsBy = bytes }, StoreLimits.NodeBytes + bytes, cancellation);
 
     /// <summary>Is asked before a unit is submitted.</summary>
     /// <returns>What <see cref="Settle"/> is to be told when the unit's outcome is known.</returns>
     /// <exception cref="QuotaExceededException">There is no room for it. Nothing was done.</exception>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not tell in time whether there is. Nothing was done.</exception>
-    internal async ValueTask<long> AdmitAsync(CommitUnit unit, CancellationToken cancellation)
+    internal async ValueTask<long> AdmitAsync(AtomicWrite unit, CancellationToken cancellation)
     {
         if (_instances is null || unit.Need == UnitNeed.Admitted)
         {
@@ -128,7 +128,7 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
     /// <summary>The unit's outcome is known, or its caller has left.</summary>
     internal void Settle(long admitted) => _usage.End(admitted);
 
-    private async Task ThrowIfFullAsync(CommitUnit unit, long bytes, CancellationToken cancellation)
+    private async Task ThrowIfFullAsync(AtomicWrite unit, long bytes, CancellationToken cancellation)
     {
         List<string> growing = unit.Need == UnitNeed.New ? GrowingDirectories(unit) : [];
         bool isKnown = true;
@@ -155,7 +155,7 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
         }
     }
 
-    private QuotaExceededException? Refusal(CommitUnit unit, long bytes, List<string> growing)
+    private QuotaExceededException? Refusal(AtomicWrite unit, long bytes, List<string> growing)
     {
         long used = _usage.Bytes;
         long limit = used + bytes > _limits.Lasting && Array.Exists(_leased, directory => unit.Resource.StartsWith(directory, StringComparison.Ordinal))
@@ -179,7 +179,7 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
     }
 
     /// <summary>The directories right below the root to which the unit adds a name: those of counters, locks and so on.</summary>
-    private List<string> GrowingDirectories(CommitUnit unit)
+    private List<string> GrowingDirectories(AtomicWrite unit)
     {
         List<string> growing = [];
         foreach (UnitOperation operation in unit.Operations)

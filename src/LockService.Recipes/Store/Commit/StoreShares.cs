@@ -16,7 +16,7 @@ namespace LockService.Recipes.Store.Commit;
 /// 3. When an account has half of its share, those samples are removed of which nothing is left; the sweep does that for all.
 /// <para>What an instance has not noted yet when it ends is lost, and it begins with a part of a sample that is drawn by lot: on average nothing is missing.</para>
 /// </remarks>
-internal sealed class StoreShares(CommitLanes lanes, StoreCalls store, CoordinationOptions options, TimeProvider clock)
+internal sealed class StoreShares(GroupCommitters lanes, StoreCalls store, CoordinationOptions options, TimeProvider clock)
 {
     /// <summary>Accounts in memory. An address can be an account, and there are many.</summary>
     private const int MaxAccounts = 10_000;
@@ -89,7 +89,7 @@ internal sealed class StoreShares(CommitLanes lanes, StoreCalls store, Coordinat
     }
 
     /// <summary>Adds up what a unit has stored, without its parts.</summary>
-    internal void Charge(string? account, CommitUnit unit, CommitResult written)
+    internal void Charge(string? account, AtomicWrite unit, CommitResult written)
     {
         for (int i = 0; account is not null && i < unit.Operations.Count; i++)
         {
@@ -109,7 +109,7 @@ internal sealed class StoreShares(CommitLanes lanes, StoreCalls store, Coordinat
             string account = $"{_path}/{name}";
             await _samples.RemoveOutdatedAsync(account, cancellation).ConfigureAwait(false);
             // Refused if it has samples. It is made again with the next one.
-            await lanes.CommitAsync(new CommitUnit(account).Delete(account, -1), cancellation).ConfigureAwait(false);
+            await lanes.CommitAsync(new AtomicWrite(account).Delete(account, -1), cancellation).ConfigureAwait(false);
         }
     }
 

@@ -141,7 +141,7 @@ internal sealed partial class StoreUsage
     }
 
     /// <summary>One reading serves all who ask at one moment.</summary>
-    private sealed class Line(StoreUsage usage) : RoundLine<Request>(capacity: long.MaxValue)
+    private sealed class Line(StoreUsage usage) : BatchingQueue<Request>(capacity: long.MaxValue)
     {
         protected override int Fitting(Queue<Request> waiting) => waiting.Count;
 

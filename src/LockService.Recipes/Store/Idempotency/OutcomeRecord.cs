@@ -27,7 +27,7 @@ internal sealed class OutcomeRecord(string parent, KeyedRequest request) : UnitP
     internal bool Collided => Refusal is ErrorCode.NodeExists or ErrorCode.NoNode;
 
     /// <summary>Adds the creation of the record to the unit that has the effect.</summary>
-    internal void AddTo(CommitUnit unit, ReadOnlySpan<byte> outcome)
+    internal void AddTo(AtomicWrite unit, ReadOnlySpan<byte> outcome)
     {
         byte[] data = [.. request.Fingerprint, .. outcome];
         Bytes = data.Length;
@@ -57,13 +57,13 @@ internal sealed class OutcomeRecord(string parent, KeyedRequest request) : UnitP
 internal sealed record RecordMark(string Name, string Fingerprint)
 {
     /// <summary>Adds the creation of the record to a unit.</summary>
-    internal void AddTo(CommitUnit unit, string root, ReadOnlySpan<byte> outcome) =>
-        unit.Create($"{KeyedCalls.PathOf(root)}/{Name}", (byte[])[.. Convert.FromBase64String(Fingerprint), .. outcome], CreateMode.Persistent);
+    internal void AddTo(AtomicWrite unit, string root, ReadOnlySpan<byte> outcome) =>
+        unit.Create($"{IdempotentRequests.PathOf(root)}/{Name}", (byte[])[.. Convert.FromBase64String(Fingerprint), .. outcome], CreateMode.Persistent);
 
     /// <summary>Adds the condition that there is no record.</summary>
-    internal void AddProof(CommitUnit unit, string root)
+    internal void AddProof(AtomicWrite unit, string root)
     {
-        string path = $"{KeyedCalls.PathOf(root)}/{Name}";
+        string path = $"{IdempotentRequests.PathOf(root)}/{Name}";
         unit.Create(path, default, CreateMode.Persistent).Delete(path, -1);
     }
 }

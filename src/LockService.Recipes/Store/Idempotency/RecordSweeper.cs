@@ -29,7 +29,7 @@ internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
 
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
 
-    private readonly string _parent = KeyedCalls.PathOf(services.Options.Root);
+    private readonly string _parent = IdempotentRequests.PathOf(services.Options.Root);
     private readonly BackgroundLoop _loop = new();
     private ZxidAges _ages = new(services.Options.IdempotencyRetention, services.Clock);
     private int? _claim;
@@ -108,7 +108,7 @@ internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
                 stop).ConfigureAwait(false);
             if (node is not null)
             {
-                CommitUnit claim = new CommitUnit(_parent).SetData(_parent, default, node.Stat.Version);
+                AtomicWrite claim = new AtomicWrite(_parent).SetData(_parent, default, node.Stat.Version);
                 if ((await services.Lanes.CommitAsync(claim, stop).ConfigureAwait(false)).Committed)
                 {
                     return node.Stat.Version + 1;
@@ -146,12 +146,12 @@ internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
     private async Task<bool> SweepMarkersAsync(long old, CancellationToken stop)
     {
         // The markers are listed first, so that their instances had time to register before the instances are listed.
-        IReadOnlyList<string> markers = await services.Store.GetNamesAsync(CommitLanes.PathOf(services.Options.Root), stop).ConfigureAwait(false);
+        IReadOnlyList<string> markers = await services.Store.GetNamesAsync(GroupCommitters.PathOf(services.Options.Root), stop).ConfigureAwait(false);
         HashSet<string> instances = [.. await services.Store.GetNamesAsync(InstanceRegistry.PathOf(services.Options.Root), stop).ConfigureAwait(false)];
         IEnumerable<string> left = markers.Where(marker => !instances.Contains(LaneMarker.InstanceOf(marker)));
         foreach (string[] names in left.Chunk(Chunk))
         {
-            string[] paths = [.. names.Select(name => $"{CommitLanes.PathOf(services.Options.Root)}/{name}")];
+            string[] paths = [.. names.Select(name => $"{GroupCommitters.PathOf(services.Options.Root)}/{name}")];
             if (!await RemoveAsync(paths, stat => stat.ModifiedZxid <= old, stop).ConfigureAwait(false))
             {
                 return false;
@@ -168,7 +168,7 @@ internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
         var reading = new ReadBatch();
         Array.ForEach(paths, path => reading.GetData(path));
         ReadBatchResult read = await services.Store.ReadAsync((client, token) => client.ReadAsync(reading, token), stop).ConfigureAwait(false);
-        CommitUnit unit = NewUnit();
+        AtomicWrite unit = NewUnit();
         for (int i = 0; i < paths.Length; i++)
         {
             if (read.Data(i) is { } node && isOld(node.Stat))
@@ -187,5 +187,5 @@ internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
         return result.Committed || result.FailedIndex > 0;
     }
 
-    private CommitUnit NewUnit() => new CommitUnit(_parent).Check(_parent, _claim!.Value);
+    private AtomicWrite NewUnit() => new AtomicWrite(_parent).Check(_parent, _claim!.Value);
 }

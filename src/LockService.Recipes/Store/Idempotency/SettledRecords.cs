@@ -9,7 +9,7 @@ internal sealed class SettledRecords(RecipeServices services)
     /// <summary>Records removed at once.</summary>
     private const int Chunk = 100;
 
-    private readonly string _parent = KeyedCalls.PathOf(services.Options.Root);
+    private readonly string _parent = IdempotentRequests.PathOf(services.Options.Root);
 
     /// <summary>Removes records; those that are not there do not matter.</summary>
     /// <param name="principal">Whose they are.</param>
@@ -47,5 +47,5 @@ internal sealed class SettledRecords(RecipeServices services)
     }
 
     private Task<CommitResult> RemoveAsync(string[] paths, CancellationToken cancellation) =>
-        services.Lanes.CommitAsync(paths.Aggregate(new CommitUnit(_parent), (unit, path) => unit.Delete(path, -1)), cancellation);
+        services.Lanes.CommitAsync(paths.Aggregate(new AtomicWrite(_parent), (unit, path) => unit.Delete(path, -1)), cancellation);
 }

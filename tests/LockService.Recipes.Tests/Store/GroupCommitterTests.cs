@@ -1,0 +1,165 @@
+using LockService.Recipes.Store.Commit;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+
+namespace LockService.Recipes.Tests;
+
+/// <summary>What a lane does while nothing is lost.</summary>
+public sealed class GroupCommitterTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+{
+    [Fact]
+    public async Task The_answer_carries_the_transaction_that_created_the_nodes()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+
+        CommitResult result = await instance.CommitAsync(
+            new AtomicWrite("a").Create("/a", default, CreateMode.Persistent).Create("/a/n", default, CreateMode.Persistent));
+
+        Stat? node = await instance.Direct.ExistsAsync("/a/n");
+        Assert.Equal(node?.CreatedZxid, result.Zxid);
+    }
+
+    [Fact]
+    public async Task Units_that_come_while_a_batch_is_under_way_travel_together_in_the_next_one()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("warm").Create("/warm", default, CreateMode.Persistent));
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task<CommitResult> first = instance.CommitAsync(new AtomicWrite("first").Create("/first", default, CreateMode.Persistent));
+        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+
+        Task<CommitResult>[] others =
+            [.. Enumerable.Range(0, 20).Select(i => instance.CommitAsync(new AtomicWrite($"{i}").Create($"/{i}", default, CreateMode.Persistent)))];
+        instance.Proxy.Resume();
+
+        long[] zxids = [.. (await Task.WhenAll(others)).Select(result => result.Zxid)];
+        Assert.Single(zxids.Distinct());
+        Assert.NotEqual((await first).Zxid, zxids[0]);
+    }
+
+    [Fact]
+    public async Task A_unit_that_is_refused_gets_its_error_and_the_others_are_committed()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Direct.CreateAsync("/taken");
+
+        Task<CommitResult>[] units =
+        [
+            instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent)),
+            instance.CommitAsync(new AtomicWrite("b").Create("/b", default, CreateMode.Persistent).Create("/taken", default, CreateMode.Persistent)),
+            instance.CommitAsync(new AtomicWrite("c").Create("/c", default, CreateMode.Persistent)),
+        ];
+        CommitResult[] results = await Task.WhenAll(units);
+
+        Assert.Equal([true, false, true], results.Select(result => result.Committed));
+        Assert.Equal((ErrorCode.NodeExists, 1), (results[1].Error, results[1].FailedIndex));
+        Assert.Null(await instance.Direct.ExistsAsync("/b"));
+        Assert.NotNull(await instance.Direct.ExistsAsync("/c"));
+    }
+
+    [Fact]
+    public async Task A_part_that_only_touches_a_node_does_not_prevent_the_unit_whatever_the_nodes_version_is()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.Direct.CreateAsync("/touched");
+        await instance.Direct.SetDataAsync("/touched", default, version: 0);
+        var part = new Touching();
+
+        CommitResult result = await instance.CommitAsync(
+            new AtomicWrite("a").Create("/a", default, CreateMode.Persistent).Add(part, new UnitOperation.SetData("/touched", default, -1)));
+
+        Assert.True(result.Committed);
+        Assert.True(part.IsDone);
+        Assert.Equal(2, (await instance.Direct.ExistsAsync("/touched"))!.Value.Version);
+    }
+
+    [Fact]
+    public async Task Many_units_at_once_are_all_committed()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+
+        CommitResult[] results = await Task.WhenAll(
+            Enumerable.Range(0, 2_000).Select(i => instance.CommitAsync(new AtomicWrite($"{i}").Create($"/{i}", default, CreateMode.Persistent))));
+
+        Assert.All(results, result => Assert.True(result.Committed));
+    }
+
+    [Fact]
+    public async Task A_unit_larger_than_a_request_may_be_fails_alone()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+
+        Task<CommitResult> large = instance.CommitAsync(new AtomicWrite("large").Create("/large", new byte[2_000_000], CreateMode.Persistent));
+        Task<CommitResult> small = instance.CommitAsync(new AtomicWrite("small").Create("/small", default, CreateMode.Persistent));
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => large);
+        Assert.True((await small).Committed);
+    }
+
+    [Fact]
+    public async Task A_unit_whose_caller_left_before_it_was_sent_never_happens()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("warm").Create("/warm", default, CreateMode.Persistent));
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task<CommitResult> first = instance.CommitAsync(new AtomicWrite("first").Create("/first", default, CreateMode.Persistent));
+        await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
+        using var leaving = new CancellationTokenSource();
+        Task<CommitResult> second = instance.CommitAsync(new AtomicWrite("second").Create("/second", default, CreateMode.Persistent), leaving.Token);
+
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
+        instance.Proxy.Resume();
+        await first;
+
+        await instance.CommitAsync(new AtomicWrite("third").Create("/third", default, CreateMode.Persistent));
+        Assert.Null(await instance.Direct.ExistsAsync("/second"));
+    }
+
+    [Fact]
+    public async Task A_unit_whose_caller_left_after_it_was_sent_is_reported_so_that_it_can_be_undone()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("warm").Create("/warm", default, CreateMode.Persistent));
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        var unclaimed = new TaskCompletionSource<CommitResult>();
+        using var leaving = new CancellationTokenSource();
+        Task<CommitResult> unit = instance.CommitAsync(
+            new AtomicWrite("a") { Unclaimed = unclaimed.SetResult }.Create("/a", default, CreateMode.Persistent), leaving.Token);
+        await Eventually.TrueAsync("it is at the server", async () => await instance.Direct.ExistsAsync("/a") is not null);
+
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => unit);
+        instance.Proxy.Resume();
+
+        CommitResult result = await Eventually.CompletesAsync("the commitment is reported", unclaimed.Task);
+        Assert.Equal((await instance.Direct.ExistsAsync("/a"))!.Value.CreatedZxid, result.Zxid);
+    }
+
+    [Fact]
+    public async Task A_lane_whose_marker_was_removed_goes_on_with_another()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
+        NodeChildren? markers = await instance.Direct.GetChildrenAsync("/lockservice/commit");
+        await instance.Direct.DeleteAsync($"/lockservice/commit/{Assert.Single(markers!.Names)}");
+
+        CommitResult result = await instance.CommitAsync(new AtomicWrite("b").Create("/b", default, CreateMode.Persistent));
+
+        Assert.True(result.Committed);
+    }
+
+    [Fact]
+    public async Task A_lane_that_is_closed_removes_its_marker()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent));
+
+        await instance.Lanes.DisposeAsync();
+
+        Assert.Empty((await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names);
+    }
+
+    private sealed class Touching : UnitPart;
+}
