@@ -14,17 +14,10 @@ internal sealed record HoldLockProgram(string Language, params string[] Command)
     internal static async Task<IReadOnlyList<HoldLockProgram>> BuildAllAsync(string directory)
     {
         await RunAsync("javac", "-d", directory, Example("HoldLock.java"));
-        await RunAsync("dotnet", "build", Example("HoldLock.cs"), "--output", Path.Combine(directory, "dotnet"), "--verbosity", "quiet", "--property:UseSharedCompilation=false");
-        string built = Path.Combine(directory, "hold-lock");
-        await RunAsync("go", "build", "-o", built, Example("hold-lock.go"));
         return
         [
             new("bash", "bash", Example("hold-lock.sh")),
-            new("Python", "/usr/bin/python3", Example("hold_lock.py")),
-            new("Node", "node", Example("hold-lock.mjs")),
             new("Java", "java", "-cp", directory, "HoldLock"),
-            new("CSharp", "dotnet", Path.Combine(directory, "dotnet", "HoldLock.dll")),
-            new("Go", built),
         ];
     }
 

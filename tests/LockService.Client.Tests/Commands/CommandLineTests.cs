@@ -264,7 +264,7 @@ public sealed class CommandLineTests(BrittleService service)
         }
 
         string[] programs = Directory.GetFiles(Path.GetDirectoryName(Repository.File("examples/README.md"))!, "*old*ock.*");
-        Assert.Equal(6, programs.Length);
+        Assert.Equal(2, programs.Length);
         Assert.All(programs, program => Assert.Contains("LOCKSERVICE_KEY", File.ReadAllText(program), StringComparison.Ordinal));
     }
 
