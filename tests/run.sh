@@ -9,7 +9,7 @@
 # with CI=true, a test was skipped. It takes 10 to 20 minutes on two cores, and is cut off after 60. With --long, or LOCKSERVICE_LONG=1, the
 # fault tests run for hours and nothing is cut off but a hanging test.
 #
-# With --faults only the fault suite runs, for N minutes (20 unless said otherwise) with the choices of seed S (a new one unless given), and
+# With --faults only the fault suite runs, for N minutes (20 unless said otherwise) on each kind of store, with the choices of seed S (a new one unless given), and
 # prints its report; with --controls it then runs on services from which a guard was removed, and must find that.
 #
 # With --simulate only the simulation runs, for N operations of its clients (1,000,000 unless said otherwise), from seed S on (a new one unless
@@ -69,7 +69,7 @@ done
 if [[ -n $faults ]]; then
   export LOCKSERVICE_FAULT_MINUTES=$minutes
   # Starting, converging and checking take a few minutes; the controls take some two minutes each.
-  project_limit=$(((minutes + 60) * 60))
+  project_limit=$(((2 * minutes + 60) * 60))
   deadline=$((SECONDS + project_limit + 30 * 60))
   hang_limit=$((minutes + 45))m
 fi
@@ -96,6 +96,8 @@ finish() {
     status=1
   fi
   echo
+  # Once more, for whoever sees only the end.
+  [[ $failed -eq 0 ]] || grep -h -A 12 '^  Failed ' "$results"/*.log 2> /dev/null | cut -c 1-400 | head -n 100
   [[ -z $broken ]] || echo "$broken"
   echo "$passed passed, $failed failed, $skipped skipped"
   exit "$status"
@@ -271,6 +273,6 @@ else
   run_projects "${projects[@]/#/LockService.}"
 fi
 
-for report in "$results"/lockctl.txt "$results"/faults.txt "$results"/kills.txt "$results"/controls.txt; do
+for report in "$results"/lockctl.txt "$results"/faults.txt "$results"/faults-embedded.txt "$results"/kills.txt "$results"/controls.txt; do
   [[ ! -e $report ]] || cat "$report"
 done

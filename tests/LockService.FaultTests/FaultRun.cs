@@ -23,7 +23,7 @@ internal sealed class FaultRun(FaultRunOptions options)
     /// <exception cref="Exception">The suite itself failed; what the service does wrong is in the report.</exception>
     internal async Task<FaultReport> RunAsync()
     {
-        await using FaultCluster cluster = await FaultCluster.StartAsync(options.Assembly);
+        await using FaultCluster cluster = await (options.IsEmbedded ? FaultCluster.StartEmbeddedAsync(options.Assembly) : FaultCluster.StartAsync(options.Assembly));
         IReadOnlyList<IWorkload> workloads = options.Workloads(cluster, options.Seed, _start);
         var pulse = new Pulse(cluster, _clock, _start);
         var store = new StorePulse(cluster, _clock, _start);
@@ -73,7 +73,7 @@ internal sealed class FaultRun(FaultRunOptions options)
         var report = new FaultReport
         {
             Seed = options.Seed,
-            ZooKeeper = await cluster.ZooKeeper.Servers[0].VersionAsync(),
+            Store = cluster.Ensemble is { } ensemble ? $"ZooKeeper {await ensemble.Servers[0].VersionAsync()}" : "the embedded store",
             Faulty = faultsEnded - faultsBegan,
             Kills = KillsOf(cluster),
             Silences = [.. scheduler.Timeline.SilencesByThemselves],
@@ -115,7 +115,7 @@ internal sealed class FaultRun(FaultRunOptions options)
             string.Create(CultureInfo.InvariantCulture, $"{stall.From.TotalSeconds:F3} to {stall.To.TotalSeconds:F3} s: an instance acknowledged no write")));
         await File.WriteAllLinesAsync(Path.Combine(directory, "silences.txt"), timeline.Silences.Select(silence =>
             string.Create(CultureInfo.InvariantCulture, $"{silence.From.TotalSeconds:F3} to {silence.To.TotalSeconds:F3} s: ZooKeeper acknowledged no write")));
-        foreach (ZooKeeperServer server in cluster.ZooKeeper.Servers)
+        foreach (ZooKeeperServer server in cluster.Ensemble?.Servers ?? [])
         {
             await File.WriteAllLinesAsync(Path.Combine(directory, $"zookeeper-{server.Port}.log"), server.Log);
             foreach (string file in server.TransactionLogs())

@@ -11,6 +11,9 @@ internal sealed record FaultRunOptions
     /// <summary>The service's assembly. Default: the one built with the tests.</summary>
     internal string Assembly { get; init; } = ServiceProcess.BuiltAssembly;
 
+    /// <summary>Whether the state is in the embedded store of the first instance. Default: no, in three servers of ZooKeeper.</summary>
+    internal bool IsEmbedded { get; init; }
+
     /// <summary>How long clients work at first, so that everything was in use once. Default: 5 s.</summary>
     internal TimeSpan WarmUp { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -25,20 +25,26 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
     /// <summary>Until the six processes have compiled what they run often, which keeps two cores busy for so long.</summary>
     private static readonly TimeSpan s_warmUp = TimeSpan.FromMinutes(3);
 
-    [Fact]
-    public async Task No_promise_is_broken_whatever_breaks()
+    /// <summary>The embedded store is for long runs. In short ones the tests of its own project kill it.</summary>
+    public static TheoryData<string> Stores => Number("LOCKSERVICE_FAULT_MINUTES") is null ? ["zookeeper"] : ["zookeeper", "embedded"];
+
+    [Theory]
+    [MemberData(nameof(Stores))]
+    public async Task No_promise_is_broken_whatever_breaks(string store)
     {
+        bool isEmbedded = store == "embedded";
         double? minutes = Number("LOCKSERVICE_FAULT_MINUTES");
         var options = new FaultRunOptions
         {
             Duration = minutes is { } given ? TimeSpan.FromMinutes(given) : s_short,
             Seed = (int?)Number("LOCKSERVICE_SEED") ?? (minutes is null ? ShortSeed : Random.Shared.Next(1_000_000)),
-            Nemeses = minutes is null ? NemesisSet.Short() : NemesisSet.Long(),
+            IsEmbedded = isEmbedded,
+            Nemeses = isEmbedded ? NemesisSet.Embedded() : minutes is null ? NemesisSet.Short() : NemesisSet.Long(),
         };
         options = minutes is null ? options : options with { WarmUp = s_warmUp, Calm = s_calm };
         output.WriteLine($"LOCKSERVICE_SEED={options.Seed}");
 
-        FaultReport report = await RunAsync(options, "faults");
+        FaultReport report = await RunAsync(options, isEmbedded ? "faults-embedded" : "faults");
 
         Assert.NotEmpty(report.Recoveries);
     }

@@ -3,7 +3,10 @@ using LockService.ZooKeeper;
 
 namespace LockService.FaultTests.Clusters;
 
-/// <summary>Three ZooKeeper servers and three instances of the service, with links between all of them and in front of each instance.</summary>
+/// <summary>
+/// Three ZooKeeper servers and three instances of the service, with links between all of them and in front of each instance. Or no servers: then the first instance has
+/// the embedded store, and the others are its clients.
+/// </summary>
 internal sealed class FaultCluster : IAsyncDisposable
 {
     internal const int Size = 3;
@@ -17,13 +20,24 @@ internal sealed class FaultCluster : IAsyncDisposable
     /// <summary>Followers connect to a server that they have elected before it listens; that they were reset they would take for its end.</summary>
     private static readonly TimeSpan s_untilLeading = TimeSpan.FromSeconds(2);
 
-    private readonly Dictionary<(int From, int To), List<Link>> _between;
+    private readonly Dictionary<(int From, int To), List<Link>> _between = [];
+    private readonly int[] _ports;
+    private readonly DirectoryInfo? _data;
+
+    private FaultCluster(string assembly)
+    {
+        _ports = [FreePort.Next()];
+        _data = Directory.CreateTempSubdirectory("lockservice-faults-");
+        string[] store = [$"--LockService:DataDirectory={_data.FullName}", $"--LockService:EmbeddedPort={_ports[0]}"];
+        Instances = [.. Enumerable.Range(0, Size).Select(i => new Instance(i, assembly, _ports) { Embedded = i == 0 ? store : [] })];
+    }
 
     private FaultCluster(ZooKeeperEnsemble zooKeeper, Dictionary<(int, int), List<Link>> between, string assembly)
     {
-        ZooKeeper = zooKeeper;
+        Ensemble = zooKeeper;
+        _ports = [.. zooKeeper.Servers.Select(server => server.Port)];
         _between = between;
-        Instances = [.. Enumerable.Range(0, Size).Select(i => new Instance(i, assembly, zooKeeper.Servers.Select(server => server.Port)))];
+        Instances = [.. Enumerable.Range(0, Size).Select(i => new Instance(i, assembly, _ports))];
         for (int i = 0; i < Size; i++)
         {
             Link[] links = [.. Instances.Select(instance => instance.ToZooKeeper[i])];
@@ -31,7 +45,11 @@ internal sealed class FaultCluster : IAsyncDisposable
         }
     }
 
-    internal ZooKeeperEnsemble ZooKeeper { get; }
+    /// <summary>Null with the embedded store.</summary>
+    internal ZooKeeperEnsemble? Ensemble { get; }
+
+    /// <summary>For what cannot be done without servers.</summary>
+    internal ZooKeeperEnsemble ZooKeeper => Ensemble ?? throw new InvalidOperationException("This cluster has the embedded store.");
 
     internal IReadOnlyList<Instance> Instances { get; }
 
@@ -67,7 +85,14 @@ internal sealed class FaultCluster : IAsyncDisposable
                 ["zookeeper.snapshot.trust.empty"] = "true",
             },
         };
-        var cluster = new FaultCluster(await ZooKeeperEnsemble.StartNewAsync(options, Route), between, assembly);
+        return await StartAsync(new FaultCluster(await ZooKeeperEnsemble.StartNewAsync(options, Route), between, assembly));
+    }
+
+    /// <inheritdoc cref="StartAsync(string)"/>
+    internal static Task<FaultCluster> StartEmbeddedAsync(string assembly) => StartAsync(new FaultCluster(assembly));
+
+    private static async Task<FaultCluster> StartAsync(FaultCluster cluster)
+    {
         try
         {
             await Task.WhenAll(cluster.Instances.Select(instance => instance.StartAsync()));
@@ -87,14 +112,15 @@ internal sealed class FaultCluster : IAsyncDisposable
     /// <summary>A client of ZooKeeper past all links; of all servers unless some are given.</summary>
     internal ZooKeeperClient Client(params ZooKeeperServer[] servers) => new(new ZooKeeperOptions
     {
-        Servers = ConnectString.Parse(string.Join(',', (servers.Length > 0 ? servers : ZooKeeper.Servers).Select(server => server.ConnectString))),
+        Servers = ConnectString.Parse(string.Join(',', (servers.Length > 0 ? servers.Select(server => server.Port) : _ports).Select(port => $"127.0.0.1:{port}"))),
         SessionTimeout = TimeSpan.FromSeconds(30),
     });
 
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(Instances.Select(instance => instance.DisposeAsync().AsTask()));
-        await ZooKeeper.DisposeAsync();
+        await (Ensemble?.DisposeAsync() ?? default);
+        _data?.Delete(recursive: true);
         foreach (Link link in _between.Values.SelectMany(links => links))
         {
             link.Dispose();

@@ -30,6 +30,9 @@ internal sealed class Instance : IAsyncDisposable
 
     internal int Number { get; }
 
+    /// <summary>The settings of its embedded store; none if it is a client of another one.</summary>
+    internal string[] Embedded { get; init; } = [];
+
     /// <summary>From clients to this instance.</summary>
     internal Link Front { get; }
 
@@ -52,8 +55,8 @@ internal sealed class Instance : IAsyncDisposable
     /// <param name="environment">Variables of its environment. Default: those of this process.</param>
     internal async Task StartAsync(IEnumerable<string>? environment = null)
     {
-        string servers = string.Join(',', ToZooKeeper.Select(link => $"127.0.0.1:{link.Port}"));
-        ServiceProcess process = await ServiceProcess.StartAsync(_assembly, servers, environment ?? [], s_settings);
+        string servers = Embedded.Length > 0 ? "" : string.Join(',', ToZooKeeper.Select(link => $"127.0.0.1:{link.Port}"));
+        ServiceProcess process = await ServiceProcess.StartAsync(_assembly, servers, environment ?? [], [.. s_settings, .. Embedded]);
         Front.Retarget(process.Address.Port);
         Front.Open();
         Volatile.Write(ref _process, process);

@@ -11,7 +11,7 @@ internal sealed class MutantBuild : IDisposable
 {
     /// <summary>What a build of the service needs beside its sources.</summary>
     private static readonly string[] s_settings =
-        ["Directory.Build.props", "Directory.Packages.props", "global.json", ".editorconfig", "BannedSymbols.txt"];
+        ["Directory.Build.props", "Directory.Packages.props", "global.json", ".editorconfig", "BannedSymbols.txt", "docs/troubleshooting.md"];
 
     private readonly DirectoryInfo _copy = Directory.CreateTempSubdirectory("lockservice-mutants-");
     private readonly string _project;
@@ -20,12 +20,7 @@ internal sealed class MutantBuild : IDisposable
     internal MutantBuild(string project = "src/LockService.Api")
     {
         _project = project;
-        foreach (string path in s_settings)
-        {
-            File.Copy(Repository.File(path), Inside(path));
-        }
-
-        foreach (string file in Directory.EnumerateFiles(Repository.File("src"), "*", SearchOption.AllDirectories))
+        foreach (string file in Directory.EnumerateFiles(Repository.File("src"), "*", SearchOption.AllDirectories).Concat(s_settings.Select(Repository.File)))
         {
             string copy = Inside(Path.GetRelativePath(Repository.Root, file));
             Directory.CreateDirectory(Path.GetDirectoryName(copy)!);

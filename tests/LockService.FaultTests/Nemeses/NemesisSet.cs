@@ -51,6 +51,25 @@ internal static class NemesisSet
         (SessionNemeses.ExpireAll, 2),
     ];
 
+    /// <summary>Kinds that need no servers. What strikes the first instance strikes the store, too.</summary>
+    internal static IReadOnlyList<(INemesis Nemesis, int Weight)> Embedded() =>
+    [
+        (InstanceNemeses.Kill, 4),
+        (InstanceNemeses.ShutDown, 2),
+        (InstanceNemeses.Freeze, 3),
+        (InstanceNemeses.FreezeBriefly, 3),
+        (InstanceNemeses.KillAll, 1),
+        (InstanceNemeses.CrashLoop, 1),
+        (LinkNemeses.CutAllServers, 2),
+        (LinkNemeses.BlackHoleToServers, 2),
+        (LinkNemeses.BlackHoleFromServers, 2),
+        (LinkNemeses.SliceServers, 1),
+        (LinkNemeses.DropRepliesOfServers, 4),
+        (LinkNemeses.CutClients, 2),
+        (LinkNemeses.BlackHoleClients, 1),
+        (LinkNemeses.DropRepliesToClients, 4),
+    ];
+
     /// <summary>All kinds.</summary>
     internal static IReadOnlyList<(INemesis Nemesis, int Weight)> Long() =>
     [

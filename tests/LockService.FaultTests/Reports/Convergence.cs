@@ -4,6 +4,7 @@ using LockService.FaultTests.Clusters;
 using LockService.FaultTests.Workloads;
 using LockService.Testing;
 using LockService.Testing.Histories;
+using LockService.ZooKeeper;
 
 namespace LockService.FaultTests.Reports;
 
@@ -38,7 +39,7 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
             link.Heal();
         }
 
-        await cluster.ZooKeeper.RestoreAsync();
+        await (cluster.Ensemble?.RestoreAsync() ?? Task.CompletedTask);
         await Task.WhenAll(cluster.Instances.Where(instance => instance.Process is null).Select(instance => instance.StartAsync()));
     }
 
@@ -124,21 +125,17 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
         return now;
     }
 
-    /// <summary>
-    /// The waiters' nodes that ZooKeeper has. The session of an instance that lives has some of its own: one for the instance, and its place at barriers.
-    /// </summary>
+    /// <summary>Places that belong to the session of no instance. Those and the instances' own nodes are all that is ephemeral.</summary>
     private async Task<string[]> OrphansAsync()
     {
-        ZooKeeperServer leader = await cluster.ZooKeeper.LeaderAsync();
-        string[] sessions = (await leader.AskAsync("dump")).Split("\n0x");
-        return [.. sessions.SelectMany(session =>
-        {
-            string[] nodes = [.. session.Split('\n', StringSplitOptions.TrimEntries).Where(line => line.StartsWith("/lockservice/", StringComparison.Ordinal))];
-            bool isInstance = nodes.Any(IsInstance);
-            return nodes.Where(node => !IsInstance(node) && !(isInstance && node.StartsWith("/lockservice/places/", StringComparison.Ordinal)));
-        })];
+        await using ZooKeeperClient client = cluster.Client();
+        await client.WhenConnectedAsync();
+        await client.SyncAsync("/");
+        long?[] living = [.. (await OwnersAsync("/lockservice/instances")).Select(node => node.Session)];
+        return [.. (await OwnersAsync("/lockservice/places")).Where(node => !living.Contains(node.Session)).Select(node => node.Path)];
 
-        static bool IsInstance(string node) => node.StartsWith("/lockservice/instances/", StringComparison.Ordinal);
+        async Task<(string Path, long? Session)[]> OwnersAsync(string folder) => await Task.WhenAll(((await client.GetChildrenAsync(folder))?.Names ?? [])
+            .Select(async name => ($"{folder}/{name}", (await client.ExistsAsync($"{folder}/{name}"))?.EphemeralOwner)));
     }
 
     private static async Task<bool> AnswersAsync(Instance instance, HttpMethod method, string path)

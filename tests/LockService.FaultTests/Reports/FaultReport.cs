@@ -8,8 +8,8 @@ internal sealed record FaultReport
 {
     internal required int Seed { get; init; }
 
-    /// <summary>The version of ZooKeeper that was broken.</summary>
-    internal required string ZooKeeper { get; init; }
+    /// <summary>The store that was broken, with its version.</summary>
+    internal required string Store { get; init; }
 
     /// <summary>How long faults struck.</summary>
     internal required TimeSpan Faulty { get; init; }
@@ -46,7 +46,7 @@ internal sealed record FaultReport
 
     private IEnumerable<string> Lines()
     {
-        yield return Goals.Text($"Seed {Seed}: {Operations.Values.Sum()} operations and {Recoveries.Count} faults in {Faulty.TotalSeconds:0} s on ZooKeeper {ZooKeeper}, {Violations.Count} violations.");
+        yield return Goals.Text($"Seed {Seed}: {Operations.Values.Sum()} operations and {Recoveries.Count} faults in {Faulty.TotalSeconds:0} s on {Store}, {Violations.Count} violations.");
         yield return Goals.Text($"Operations: {string.Join(", ", Operations.Select(o => $"{o.Key} {o.Value}"))}; besides {Pulses} writes that measure the service.");
         yield return Goals.Text($"Instances were killed {Kills} times.");
         yield return Goals.Text($"Through sockets: {Sockets.Requests} requests; {Sockets.Opened} sockets were opened for them.");

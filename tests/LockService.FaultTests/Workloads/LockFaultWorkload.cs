@@ -28,11 +28,11 @@ internal sealed class LockFaultWorkload : IWorkload
     };
 
     private readonly ServiceCaller _caller;
-    private readonly ServerLogs _logs;
+    private readonly ServerLogs? _logs;
     private readonly LockHistory _history;
     private readonly LockWorkload _clients;
 
-    internal LockFaultWorkload(ServiceCaller caller, ServerLogs logs, long start, int seed)
+    internal LockFaultWorkload(ServiceCaller caller, ServerLogs? logs, long start, int seed)
     {
         _caller = caller;
         _logs = logs;
@@ -57,7 +57,7 @@ internal sealed class LockFaultWorkload : IWorkload
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
     [
         ExclusionChecker.Check(_history), TokenChecker.Check(_history), LeaseChecker.Check(_history, LeaseAllowance.For(faults)),
-        FifoChecker.Check(_history, MostExcluded), _logs.Check(_history), Fence(_clients), Answers(_caller),
+        FifoChecker.Check(_history, MostExcluded), _logs?.Check(_history) ?? ServerLogs.None, Fence(_clients), Answers(_caller),
     ];
 
     /// <summary>What no client of this way to the service should ever have been told.</summary>

@@ -29,13 +29,13 @@ internal sealed class MultiLockFaultWorkload : IWorkload
     private static readonly TimeSpan s_mostOvershoot = TimeSpan.MaxValue;
 
     private readonly ServiceCaller _caller;
-    private readonly ServerLogs _logs;
+    private readonly ServerLogs? _logs;
     private readonly int _seed;
     private readonly LockHistory _history;
     private readonly LockWorkload _singles;
     private readonly MultiLockClient _client;
 
-    internal MultiLockFaultWorkload(ServiceCaller caller, ServerLogs logs, long start, int seed)
+    internal MultiLockFaultWorkload(ServiceCaller caller, ServerLogs? logs, long start, int seed)
     {
         _caller = caller;
         _logs = logs;
@@ -64,7 +64,7 @@ internal sealed class MultiLockFaultWorkload : IWorkload
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
     [
-        ExclusionChecker.Check(_history), TokenChecker.Check(_history), LeaseChecker.Check(_history, s_mostOvershoot), _logs.Check(_history),
+        ExclusionChecker.Check(_history), TokenChecker.Check(_history), LeaseChecker.Check(_history, s_mostOvershoot), _logs?.Check(_history) ?? ServerLogs.None,
         LockFaultWorkload.Answers(_caller),
     ];
 

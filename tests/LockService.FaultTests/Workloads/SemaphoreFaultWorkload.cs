@@ -9,7 +9,7 @@ namespace LockService.FaultTests.Workloads;
 /// <summary>
 /// Clients who take one to three permits of two semaphores, or members of a pool, while somebody changes how many there are, or which.
 /// </summary>
-internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs logs, long start, int seed) : IWorkload
+internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? logs, long start, int seed) : IWorkload
 {
     private const int Workers = 12;
     private const int MostPermits = 6;
@@ -58,7 +58,7 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs lo
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
     [
-        PermitChecker.Check(_history, _changes), logs.Check(_history, _changes), TokenChecker.Check(_history),
+        PermitChecker.Check(_history, _changes), logs?.Check(_history, _changes) ?? ServerLogs.None, TokenChecker.Check(_history),
         LeaseChecker.Check(_history, TimeSpan.MaxValue), LockFaultWorkload.Answers(caller),
     ];
 

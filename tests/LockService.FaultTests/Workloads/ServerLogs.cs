@@ -18,6 +18,9 @@ internal sealed partial class ServerLogs(ZooKeeperEnsemble zooKeeper)
     /// <summary>The low half of the last zxid that a leader gives away: the next one is the epoch's end.</summary>
     private const uint LastInEpoch = uint.MaxValue - 1;
 
+    /// <summary>Stands in a report where there are no servers.</summary>
+    internal static CheckReport None { get; } = new("log (not checked, the embedded store keeps none)", [], new Dictionary<string, double>());
+
     /// <summary>What the log says of locks, and whether the members agree on it.</summary>
     internal CheckReport Check(LockHistory history)
     {

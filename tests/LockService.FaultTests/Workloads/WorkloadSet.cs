@@ -13,7 +13,7 @@ internal static class WorkloadSet
     internal static IReadOnlyList<IWorkload> All(FaultCluster cluster, int seed, long start)
     {
         Func<ServiceCaller> newCaller = Callers(cluster, seed);
-        var logs = new ServerLogs(cluster.ZooKeeper);
+        ServerLogs? logs = cluster.Ensemble is { } ensemble ? new(ensemble) : null;
         return
         [
             new LockFaultWorkload(newCaller(), logs, start, seed),
