@@ -1,4 +1,5 @@
 using System.Globalization;
+using LockService.Benchmarks.Rows;
 
 namespace LockService.Benchmarks;
 
@@ -6,7 +7,7 @@ namespace LockService.Benchmarks;
 internal sealed record PeerOptions
 {
     internal const string Usage =
-        "dotnet run -c Release --project tests/LockService.Benchmarks -- peers [--rounds N] [--seconds S] [--rows a,b] [--instances N] [--against LockService.Api.dll] [--markdown FILE]";
+        "dotnet run -c Release --project tests/LockService.Benchmarks -- peers [--rounds N] [--seconds S] [--rows a,b|targets] [--instances N] [--against LockService.Api.dll] [--markdown FILE]";
 
     /// <summary>Rounds after the warm-up, of which the median counts. Default 5, at least 1.</summary>
     internal int Rounds { get; private init; } = 5;
@@ -37,7 +38,7 @@ internal sealed record PeerOptions
             {
                 "--rounds" => options with { Rounds = (int)Positive(pair[0], value) },
                 "--seconds" => options with { Duration = TimeSpan.FromSeconds(Positive(pair[0], value)) },
-                "--rows" => options with { Rows = value.Split(',') },
+                "--rows" => options with { Rows = value == "targets" ? AllRows.Targets : value.Split(',') },
                 "--instances" => options with { Instances = (int)Positive(pair[0], value) },
                 "--against" => options with { Against = File.Exists(value) ? Path.GetFullPath(value) : throw new ArgumentException($"There is no file {value}.") },
                 "--markdown" => options with { Markdown = value },

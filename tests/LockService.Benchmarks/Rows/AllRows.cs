@@ -4,9 +4,12 @@ namespace LockService.Benchmarks.Rows;
 internal static class AllRows
 {
     internal static IReadOnlyList<Row> Table { get; } =
-        [LockRows.Uncontended, LockRows.Inside, LockRows.Hot, LockRows.HotInside, LockRows.VeryHot, SemaphoreRows.Uncontended, CounterRows.Hot, CounterRows.Many, RateLimitRows.Hot, ConfigRows.Writes, ConfigRows.WritesInside, ConfigRows.Reads, TransactionRows.Four, QueueRows.Cycles, QueueRows.Full, LockRows.Renewals, LockRows.Audited, .. SocketRows.All];
+        [LockRows.Uncontended, LockRows.Inside, LockRows.Alone, LockRows.Hot, LockRows.HotInside, LockRows.VeryHot, SemaphoreRows.Uncontended, CounterRows.Hot, CounterRows.Many, RateLimitRows.Hot, ConfigRows.Writes, ConfigRows.WritesInside, ConfigRows.Reads, TransactionRows.Four, QueueRows.Cycles, QueueRows.Full, LockRows.Renewals, LockRows.Audited, .. SocketRows.All];
 
     internal static IReadOnlyList<OwnRow> Own { get; } = [MemoryRow.Row, HoldingRow.Row, GroupRow.Row, WatchingRow.Row, StartRow.Row];
+
+    /// <summary>What <c>--rows targets</c> stands for: the figures that the project is measured by, and those of the README.</summary>
+    internal static string[] Targets { get; } = ["locks", "inside", "alone", "socket", "socket-counter", "config-inside", "start"];
 
     /// <summary>Those with these keys, or the default ones if there are none.</summary>
     /// <exception cref="ArgumentException">There is no such row.</exception>

@@ -9,7 +9,7 @@ namespace LockService.Benchmarks.Rows;
 /// <summary>What a service costs that does nothing but hold locks, and whether other leases end on time beside them.</summary>
 internal static class HoldingRow
 {
-    private const int Held = 100_000;
+    internal const int Held = 100_000;
     private const int HeldAtOnce = 20_000;
     private const int Connections = 50;
     private const int Leases = 20;
@@ -23,15 +23,21 @@ internal static class HoldingRow
 
     internal static OwnRow Row { get; } = new("holding", MeasureAsync);
 
+    /// <summary>Acquires all the locks.</summary>
+    internal static void Fill(Uri service)
+    {
+        foreach (string[] names in Enumerable.Range(0, Held).Select(i => string.Create(CultureInfo.InvariantCulture, $"held-{i}")).Chunk(HeldAtOnce))
+        {
+            using var load = new HttpLoad([service], [], [.. names.Chunk(HeldAtOnce / Connections).Select(some => new Holdings(some))]);
+            load.RunOnce();
+        }
+    }
+
     private static async Task MeasureAsync(PeerOptions options, Report report)
     {
         await using Site site = await Site.StartAsync(instances: 1);
         ServiceProcess service = (await site.ServicesAsync())[0];
-        foreach (string[] names in Enumerable.Range(0, Held).Select(i => string.Create(CultureInfo.InvariantCulture, $"held-{i}")).Chunk(HeldAtOnce))
-        {
-            await site.MakeReadyAsync(names.Chunk(HeldAtOnce / Connections).Select(some => new Holdings(some)));
-        }
-
+        Fill(service.Address);
         var late = new List<double>();
         for (int i = 0; i < Leases; i++)
         {

@@ -22,6 +22,15 @@ internal static class LockRows
     [
         new(await site.InsideAsync(OwnLocks())),
         new(await site.ServiceAsync(OwnLocks(), "service on ZooKeeper"), Target: 1.4),
+        new(await site.EtcdAsync("etcd JSON gateway, lock + unlock", Connections, (i, lease) => new EtcdLockCycle($"own-{i}", lease)), Target: 5),
+        new(await site.ConsulAsync(Connections), Target: 5),
+    ]);
+
+    internal static Row Alone { get; } = new("alone", "lock cycles/s of one caller, embedded store", async site =>
+    [
+        new(await site.InsideAsync([new LockCycle("alone", 0)])),
+        new(await site.EtcdAsync("etcd JSON gateway, lock + unlock", 1, (_, lease) => new EtcdLockCycle("alone", lease)), Target: 1),
+        new(await site.RedisAsync("Redis, SET NX PX + DEL", [new RedisLockCycle("alone")]), Target: 1),
     ]);
 
     internal static Row Audited { get; } = new("audit", "lock cycles/s without an ensemble, with a line of the audit for each request", async site =>

@@ -23,7 +23,7 @@ internal static class MemoryRow
         double held = ProcessFigures.MemoryMiB(service.ProcessId);
 
         using var waiting = new Crowd(service.Address, Names(Waiters));
-        int inLine = await waiting.SettleAsync(() => WaitersAsync(site.ZooKeeper));
+        int inLine = await waiting.SettleAsync(() => WaitersAsync(service));
         double both = ProcessFigures.MemoryMiB(service.ProcessId);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {held:F0} MiB with {Held} held, {both:F0} MiB with {inLine} waiters too; {waiting.Refused} refused, the first: {waiting.FirstRefusal ?? "none"}"));
         string refused = waiting.Refused > 0 ? string.Create(CultureInfo.InvariantCulture, $" ({waiting.Refused:N0} more were refused)") : "";
@@ -34,11 +34,7 @@ internal static class MemoryRow
 
     private static string[] Names(int count) => [.. Enumerable.Range(0, count).Select(i => string.Create(CultureInfo.InvariantCulture, $"memory-{i}"))];
 
-    /// <summary>Waiters are the only ephemeral nodes, but for one that each instance has of its own.</summary>
-    private static async Task<int> WaitersAsync(ZooKeeperServer zooKeeper)
-    {
-        const string figure = "zk_ephemerals_count\t";
-        string line = (await zooKeeper.AskAsync("mntr")).Split('\n').First(line => line.StartsWith(figure, StringComparison.Ordinal));
-        return int.Parse(line[figure.Length..], CultureInfo.InvariantCulture) - 1;
-    }
+    private static async Task<int> WaitersAsync(ServiceProcess service) => (await service.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Split('\n')
+        .Where(line => line.StartsWith("lockservice_waiters{", StringComparison.Ordinal))
+        .Sum(line => int.Parse(line.Split("} ")[1].Split(' ')[0], CultureInfo.InvariantCulture));
 }

@@ -1,4 +1,5 @@
 using LockService.Benchmarks.Contenders;
+using LockService.Benchmarks.Conversations;
 using LockService.Benchmarks.Load;
 using LockService.Testing;
 
@@ -22,6 +23,7 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-benchmark-").FullName;
     private readonly Dictionary<string, ServiceProcess> _inside = [];
     private EtcdServer? _etcd;
+    private ConsulServer? _consul;
     private RedisServer? _redis;
     private Site? _otherVersion;
     private (LoadProcess Process, Uri Address)? _kestrel;
@@ -33,7 +35,7 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
     /// <param name="instances">Of the service.</param>
     /// <param name="assembly">Its program; null for the one that was built with this.</param>
     internal static async Task<Site> StartAsync(int instances, string? assembly = null) =>
-        new(await ZooKeeperServer.StartNewAsync(s_durable), instances, assembly ?? Path.Combine(AppContext.BaseDirectory, "LockService.Api.dll"));
+        new(await ZooKeeperServer.StartNewAsync(s_durable), instances, assembly ?? ServiceProcess.BuiltAssembly);
 
     /// <summary>The service's instances, as they are deployed.</summary>
     internal async Task<IReadOnlyList<ServiceProcess>> ServicesAsync()
@@ -125,6 +127,19 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
         return new HttpContender(name, new HttpLoad([_etcd.Address], [_etcd.ProcessId], conversations));
     }
 
+    /// <summary>Consul with so many connections, each with a lock of its own.</summary>
+    internal async Task<IContender> ConsulAsync(int connections)
+    {
+        _consul ??= await ConsulServer.StartAsync();
+        var conversations = new List<Conversation>();
+        for (int i = 0; i < connections; i++)
+        {
+            conversations.Add(new ConsulLockCycle($"own-{i}", await _consul.CreateSessionAsync()));
+        }
+
+        return new HttpContender("Consul, acquire + release", new HttpLoad([_consul.Address], [_consul.ProcessId], conversations));
+    }
+
     internal async Task<LoadProcess> CuratorAsync() => _curator ??= await JavaProgram.StartAsync(
         "CuratorLoad", zooKeeper.ConnectString, "curator-client.jar", "curator-framework.jar", "curator-recipes.jar", "guava.jar");
 
@@ -155,6 +170,7 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
         _curator?.Dispose();
         _kestrel?.Process.Dispose();
         _etcd?.Dispose();
+        _consul?.Dispose();
         _redis?.Dispose();
         foreach (ServiceProcess service in _services)
         {

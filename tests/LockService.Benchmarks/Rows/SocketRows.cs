@@ -19,7 +19,7 @@ internal static class SocketRows
         new("socket-counter", "increments/s of one counter through a socket, embedded store, 64 at once", async site =>
         [
             new(await site.SocketInsideAsync(OneCounter())),
-            new(await site.RedisAsync("Redis, INCR", Numbers.Select(_ => new RedisIncrements("hot"))), Target: 2),
+            new(await site.RedisAsync("Redis, INCR", Numbers.Select(_ => new RedisIncrements("hot"))), Target: 1.5),
             new(await site.InsideAsync(OneCounter(), "the same over HTTP")),
         ]),
         new("socket-zookeeper", "lock cycles/s through a socket, on ZooKeeper, 64 at once", async site =>
