@@ -5,6 +5,8 @@ namespace LockService.Api.Hosting;
 /// <summary>Where the server will listen, read from the settings from which the framework takes it.</summary>
 internal static class ListenAddresses
 {
+    internal const string Default = "http://127.0.0.1:8080";
+
     /// <returns>Nothing if no setting names an address.</returns>
     internal static string[] Read(IConfiguration configuration)
     {

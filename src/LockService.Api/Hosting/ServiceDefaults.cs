@@ -19,8 +19,6 @@ namespace LockService.Api.Hosting;
 /// <summary>How the service is put together, one method per line of Program.cs.</summary>
 internal static class ServiceDefaults
 {
-    private const string DefaultUrl = "http://127.0.0.1:8080";
-
     /// <summary>
     /// Larger bodies cut the connection. Those between this and the limit of the contract are read to their end and thrown away, since
     /// many clients look for the answer only after they have sent everything, and would see a broken connection instead of the 413.
@@ -127,6 +125,11 @@ internal static class ServiceDefaults
             services.GetRequiredService<TimeProvider>(),
             services.GetRequiredService<ILoggerFactory>()));
         builder.Services.AddSingleton<ISystemdNotifier, SystemdNotifier>();
+        if (SystemdWatchdog.Timeout is not null)
+        {
+            builder.Services.AddHostedService<SystemdWatchdog>();
+        }
+
         builder.Services.AddHostedService<GracefulShutdown>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = GracefulShutdown.RequestDeadline);
     }
@@ -155,7 +158,7 @@ internal static class ServiceDefaults
         builder.Services.AddHostedService<ServerRejections>();
         if (ListenAddresses.Read(builder.Configuration).Length == 0)
         {
-            builder.WebHost.UseUrls(DefaultUrl);
+            builder.WebHost.UseUrls(ListenAddresses.Default);
         }
 
         bool strangersMayDoAll = !options.Access.IsOn && !options.Access.Anonymous;

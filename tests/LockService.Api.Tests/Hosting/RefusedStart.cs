@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
@@ -12,16 +10,10 @@ internal static class RefusedStart
     internal static async Task<string[]> FailAsync(params string[] arguments)
     {
         ILookup<bool, string> isOption = arguments.ToLookup(argument => argument.StartsWith("--", StringComparison.Ordinal));
-        string[] command = [.. isOption[false], "dotnet", ServiceProcess.BuiltAssembly, .. isOption[true]];
-        var start = new ProcessStartInfo("env", command) { RedirectStandardError = true, RedirectStandardOutput = true };
-        ServiceProcess.HideTestVariables(start);
-        using Process process = Process.Start(start)!;
-        Task<string> output = process.StandardOutput.ReadToEndAsync();
-        string errors = await Eventually.CompletesAsync("the service ends", process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
+        (int exitCode, string output, string errors) = await ServiceCommand.RunAsync(isOption[false], isOption[true]);
 
-        Assert.Equal(1, process.ExitCode);
-        Assert.DoesNotContain("   at ", errors + await output, StringComparison.Ordinal);
+        Assert.Equal(1, exitCode);
+        Assert.DoesNotContain("   at ", errors + output, StringComparison.Ordinal);
         return errors.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

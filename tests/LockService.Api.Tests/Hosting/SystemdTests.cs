@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Text;
 using LockService.Api.Tests.Guards;
@@ -9,23 +10,32 @@ namespace LockService.Api.Tests.Hosting;
 /// <summary>With <c>Type=notify</c> a start that fails is one for systemd, too.</summary>
 public sealed class SystemdTests
 {
+    private const string Ping = "WATCHDOG=1";
+
     [Fact]
-    public async Task It_is_told_when_the_service_has_started_and_when_it_stops()
+    public async Task It_is_told_when_the_service_has_started_that_it_lives_and_when_it_stops()
     {
         string path = Path.Combine(Path.GetTempPath(), $"lockservice-notify-{Guid.NewGuid():n}");
         using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(path));
-        await using ServiceAlone service = await ServiceAlone.StartAsync([$"NOTIFY_SOCKET={path}"], []);
+        var heard = new ConcurrentQueue<string>();
+        Task stopping = ListenAsync(socket, heard);
+        await using ServiceAlone service = await ServiceAlone.StartAsync([$"NOTIFY_SOCKET={path}", "WATCHDOG_USEC=1000000"], []);
 
-        Assert.Equal("READY=1", await NextAsync(socket));
+        await Eventually.TrueAsync("pings follow the start", () => heard.SkipWhile(message => message == Ping).Count() > 2);
         await service.Process.TerminateAsync();
-        Assert.Equal("STOPPING=1", await NextAsync(socket));
+        await Eventually.CompletesAsync("systemd hears of the end", stopping);
+
+        Assert.Equal(["READY=1", "STOPPING=1"], heard.Where(message => message != Ping));
         File.Delete(path);
     }
 
-    private static async Task<string> NextAsync(Socket socket)
+    private static async Task ListenAsync(Socket socket, ConcurrentQueue<string> heard)
     {
         byte[] message = new byte[1024];
-        return Encoding.ASCII.GetString(message, 0, await Eventually.CompletesAsync("systemd hears of it", socket.ReceiveAsync(message)));
+        while (!heard.Contains("STOPPING=1"))
+        {
+            heard.Enqueue(Encoding.ASCII.GetString(message, 0, await socket.ReceiveAsync(message)));
+        }
     }
 }

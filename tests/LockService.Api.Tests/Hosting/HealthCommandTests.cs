@@ -1,0 +1,40 @@
+using System.Security.Cryptography.X509Certificates;
+using LockService.Testing;
+using Xunit;
+
+namespace LockService.Api.Tests.Hosting;
+
+/// <summary>What a container's health check runs.</summary>
+public sealed class HealthCommandTests
+{
+    [Fact]
+    public async Task A_ready_instance_is_healthy_by_http_and_by_https()
+    {
+        using var authority = new CertificateAuthority();
+        using X509Certificate2 certificate = authority.IssueServer();
+        string file = Path.GetTempFileName();
+        await File.WriteAllBytesAsync(file, certificate.Export(X509ContentType.Pkcs12));
+        var secure = new Uri($"https://127.0.0.1:{FreePort.Next()}");
+        await using ServiceProcess service = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly, "", [], ["--LockService:Store=memory", $"--Kestrel:Certificates:Default:Path={file}"], secure);
+        await service.ReadyAsync();
+
+        Assert.Equal(new(0, "", ""), await ServiceCommand.RunAsync([$"ASPNETCORE_URLS=http://0.0.0.0:{service.Address.Port}", "http_proxy=http://127.0.0.1:1"], "health"));
+        Assert.Equal(new(0, "", ""), await ServiceCommand.RunAsync([], "health", $"--urls=https://*:{secure.Port}"));
+        File.Delete(file);
+    }
+
+    [Fact]
+    public async Task One_without_ZooKeeper_is_not_and_neither_is_one_that_has_ended()
+    {
+        await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{FreePort.Next()}");
+
+        ServiceCommand alone = await ServiceCommand.RunAsync([], "health", $"--urls={service.Address}");
+        await service.KillAsync();
+        ServiceCommand ended = await ServiceCommand.RunAsync([], "health", $"--urls={service.Address}");
+
+        Assert.Equal((1, 1), (alone.ExitCode, ended.ExitCode));
+        Assert.Contains("/readyz answers 503", alone.Errors, StringComparison.Ordinal);
+        Assert.Contains("/readyz does not answer", ended.Errors, StringComparison.Ordinal);
+    }
+}
