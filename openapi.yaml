@@ -12907,7 +12907,7 @@ components:
         detail: This instance is shutting down; nothing was done.
         code: draining
         traceId: 4bf92f3577b34da6a3ce929d0e0e4736
-        retryAfterMs: 1000
+        retryAfterMs: 100
     invalid-request:
       summary: The request is malformed or out of range
       value:

@@ -112,7 +112,8 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
     internal static readonly ProblemKind Draining = new(
         ErrorCodes.Draining, 503, "The instance is shutting down", "This instance is shutting down; nothing was done.")
     {
-        RetryAfter = TimeSpan.FromSeconds(1),
+        // At once, for another instance. Not 0: whoever is sent to this one again must not spin.
+        RetryAfter = TimeSpan.FromMilliseconds(100),
     };
 
     internal static readonly ProblemKind OutcomeUnknown = new(

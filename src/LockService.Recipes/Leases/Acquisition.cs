@@ -8,7 +8,7 @@ namespace LockService.Recipes.Leases;
 /// 2. Whoever ends the lease before it grants the next one in the same write; the caller hears of it (<see cref="WaitingCaller"/>). One that waits for several resources
 /// is called, and takes all of them as soon as it is called everywhere.
 /// 3. When its time is over it leaves. If it was granted the lease by then, it has it.
-/// <para>A caller whose connection breaks leaves at once. If it has a key, its place is kept for a moment: who asks again under that key takes it.</para>
+/// <para>A caller whose connection breaks, or whose instance shuts down, leaves at once. If it has a key, its place is kept for a moment: who asks again under that key takes it.</para>
 /// </remarks>
 /// <param name="services">Those of all leases.</param>
 /// <param name="request">What is asked for.</param>
@@ -75,7 +75,8 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
             }
             else
             {
-                services.Calls.Run(() => LeaveAsync(caller, mayReturn: cancellation.IsCancellationRequested && (_admission.Status != WaiterStatus.Full || caller.IsQueued)));
+                bool isCutShort = cancellation.IsCancellationRequested || (services.Draining.IsCancellationRequested && _admission.Status != WaiterStatus.Dropped);
+                services.Calls.Run(() => LeaveAsync(caller, mayReturn: isCutShort && (_admission.Status != WaiterStatus.Full || caller.IsQueued)));
             }
         }
     }
@@ -293,20 +294,22 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
     /// <summary>The caller has gone: it leaves the queues, and gives back what was granted. One that may come again keeps what it has for a while.</summary>
     private async Task LeaveAsync(WaitingCaller caller, bool mayReturn)
     {
-        if (mayReturn && request.Record is not null && !services.Draining.IsCancellationRequested && caller.Lease is null)
+        bool isKept = mayReturn && request.Record is not null && caller.Lease is null;
+        caller.IsAway |= isKept;
+        if (isKept && !services.Draining.IsCancellationRequested)
         {
-            caller.IsAway = true;
             await ShowAsync(caller).ConfigureAwait(false);
             await Task.Delay(KeptFor, services.Clock, services.Draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        bool isParked = isKept && services.Draining.IsCancellationRequested;
         // A lease under a key is kept: the caller may ask again, and is told of it.
         await services.ChangeAsync(
             request.Resources,
             queues => [.. queues.Select((queue, i) =>
             {
                 LeaseQueue left = request.Record is not null ? queue : queue.End(new Ending(request.Node) { IsSecondary = i > 0 });
-                left = left.Leave(request.Node);
+                left = isParked ? ParkedWaiters.Park(left, request.Node) : left.Leave(request.Node);
                 return ReferenceEquals(left, queue) ? queue : left.Advance();
             })],
             services.Lanes.NewDeadline()).ConfigureAwait(false);

@@ -65,7 +65,7 @@ internal sealed class LeaseDirectory
                 present =>
                 {
                     seen = present.Content ?? LeaseQueue.Empty;
-                    return seen.Waiters.Any(one => one.Node == waiter && one.Place != place)
+                    return seen.Waiters.Any(one => one.Node == waiter && one.Place != place && one.Place != ParkedWaiters.Nowhere)
                         ? new(true, seen.Update(waiter, one => one with { Place = place }), true)
                         : new(false, present.Content, false);
                 },
@@ -80,7 +80,9 @@ internal sealed class LeaseDirectory
     internal async Task ReviveAsync(string name, Deadline deadline)
     {
         // In this order: who comes after the first look may wait at a place that is newer than the second one.
-        HashSet<string> gone = [.. (await ReadAsync(name, CancellationToken.None).ConfigureAwait(false)).Waiters.Select(one => one.Place)];
+        LeaseQueue seen = await ReadAsync(name, CancellationToken.None).ConfigureAwait(false);
+        _services.Parked.Observe(this[name], seen);
+        HashSet<string> gone = [.. seen.Waiters.Select(one => one.Place).Where(place => place != ParkedWaiters.Nowhere)];
         gone.ExceptWith(await _services.Presence.LookAsync(deadline).ConfigureAwait(false));
         await Queues.ChangeAsync(
             name,

@@ -28,6 +28,7 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
         Deadlocks = new DeadlockDetector(this);
         LeaseShares = new LeaseShares(this);
         Callers = new WaitingCallers();
+        Parked = new ParkedWaiters(this);
         _directories = LeaseKind.Queued.ToDictionary(kind => kind.Folder, kind => new LeaseDirectory(this, kind));
         Grants = new GrantNews(this);
         Times = new LeaseTimes(this);
@@ -62,6 +63,9 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
 
     /// <summary>Hears what other instances grant to them.</summary>
     internal GrantNews Grants { get; }
+
+    /// <summary>Those whom an instance has left in their queues when it shut down.</summary>
+    internal ParkedWaiters Parked { get; }
 
     /// <summary>What is left of those that nobody renews.</summary>
     internal LeaseTimes Times { get; }

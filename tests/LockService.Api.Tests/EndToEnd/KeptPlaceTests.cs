@@ -59,6 +59,27 @@ public sealed class KeptPlaceTests() : ClusterTests(2, "--LockService:StoreDeadl
         await Eventually.TrueAsync("the place is given up", async () => (await QueueAsync("locks")).Count == 0);
     }
 
+    [Fact]
+    public async Task Whose_instance_has_shut_down_stands_where_it_stood_at_another_one()
+    {
+        const string Path = "/v1/locks/kept/acquire";
+        const string Body = """{"waitMs":120000}""";
+        string held = (await Cluster.Two.PostAsync(Path, new { ttlMs = 600_000 })).Expect(200).Text("leaseId");
+        Task<Answer> cut = Caller.PostAsync(Path, Body, ("Idempotency-Key", "k"));
+        string place = await PlaceAsync("locks", 1);
+        Task<Answer> behind = Cluster.Two.PostAsync(Path, new { waitMs = 120_000 });
+        await PlaceAsync("locks", 2);
+
+        await Cluster.One.TerminateAsync();
+        (await Eventually.CompletesAsync("it is sent away", cut)).ExpectProblem(503, "draining");
+        Task<Answer> again = new Caller(Cluster.Two.Http).PostAsync(Path, Body, ("Idempotency-Key", "k"));
+        await Eventually.TrueAsync("it has taken its place", async () => await QueueAsync("locks") is [{ IsPaused: false } first, _] && first.Node != place);
+        await ReleaseAsync("locks", held);
+
+        (await Eventually.CompletesAsync("it is served", again)).Expect(200);
+        Assert.False(behind.IsCompleted);
+    }
+
     /// <summary>Sends a request on a connection of its own, and does not wait for the answer.</summary>
     private async Task<TcpClient> AskAsync(string path, JsonObject body, string? key)
     {

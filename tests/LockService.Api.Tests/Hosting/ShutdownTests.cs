@@ -47,7 +47,7 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
         int exit = await Eventually.CompletesAsync("the service ends", Cluster.One.Exited);
 
         answer.ExpectProblem(503, "draining");
-        Assert.Equal("1", answer.Headers["Retry-After"]);
+        Assert.Equal(("1", 100), (answer.Headers["Retry-After"], answer.Number("retryAfterMs")));
         Assert.Equal(0, exit);
         // Far less than the waiter asked for.
         Assert.True(TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromSeconds(30));
