@@ -209,7 +209,7 @@ internal sealed class NodeCore : IDisposable
             case OpCode.WhoAmI:
                 return IdentityHandler.WhoAmI(caller, _body);
             case OpCode.Auth:
-                return IdentityHandler.Authenticate(ref reader, caller);
+                return IdentityHandler.Authenticate(ref reader, caller, _options.SuperDigest);
             case OpCode.Sasl:
                 // Null instead of a challenge: this server has no SASL.
                 _body.WriteInt(-1);

@@ -20,6 +20,12 @@ public sealed record NodeOptions
     /// </summary>
     public long MaxBytes { get; init; } = 256L * 1024 * 1024;
 
+    /// <summary>
+    /// The user whom no access control list keeps out, as in ZooKeeper's <c>superDigest</c>: the name, a colon, and the SHA-1 of <c>name:password</c> in Base64.
+    /// Default: none.
+    /// </summary>
+    public string? SuperDigest { get; init; }
+
     /// <summary>The shortest session timeout that a client gets. Default 1 s, range 100 ms to 10 min.</summary>
     public TimeSpan MinSessionTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

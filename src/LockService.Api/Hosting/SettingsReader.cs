@@ -1,4 +1,6 @@
+using System.Buffers.Text;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using LockService.Api.Guards;
 using LockService.Node;
@@ -106,6 +108,7 @@ internal sealed partial class SettingsReader
         {
             Directory = store.IsInMemory ? null : Path.GetFullPath(Text("DataDirectory") ?? "lockservice-data"),
             Port = ReadOptional("EmbeddedPort", 1, 65_535),
+            SuperDigest = ReadDigest("EmbeddedSuperDigest"),
             MaxBytes = ReadInteger("EmbeddedMaxMegabytes", defaults.MaxBytes >> 20, 1, 16_384) << 20,
         };
         return store.ReadIsEmbedded(open) ? node : null;
@@ -152,6 +155,17 @@ internal sealed partial class SettingsReader
                 AddMistake("LogFormat", $"'{other}' is neither text nor json.");
                 return fallback;
         }
+    }
+
+    private string? ReadDigest(string key)
+    {
+        string? digest = Text(key);
+        if (digest is not null && !(digest.Split(':') is [{ Length: > 0 }, var hash] && Base64.IsValid(hash, out int bytes) && bytes == SHA1.HashSizeInBytes))
+        {
+            AddMistake(key, "it is not a name, a colon, and the SHA-1 of name:password in Base64.");
+        }
+
+        return digest;
     }
 
     private string ReadRoot(string key, string fallback)

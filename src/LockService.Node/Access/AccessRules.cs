@@ -34,7 +34,7 @@ internal static class AccessRules
             }
         }
 
-        return false;
+        return identities.Contains(Identity.Super);
     }
 
     /// <summary>The list of a new node: <c>auth</c> entries become those of the caller.</summary>

@@ -9,7 +9,7 @@ namespace LockService.Node.Requests;
 internal static class IdentityHandler
 {
     // auth: int type, ustring scheme, buffer auth
-    internal static ErrorCode Authenticate(ref JuteReader reader, ClientConnection caller)
+    internal static ErrorCode Authenticate(ref JuteReader reader, ClientConnection caller, string? superDigest)
     {
         reader.ReadInt();
         string scheme = reader.ReadString();
@@ -23,7 +23,7 @@ internal static class IdentityHandler
         Identity identity = AccessRules.DigestOf(credentials);
         if (!caller.Identities.Contains(identity))
         {
-            caller.Identities.Add(identity);
+            caller.Identities.AddRange(identity.Id == superDigest ? [Identity.Super, identity] : [identity]);
         }
 
         return ErrorCode.Ok;

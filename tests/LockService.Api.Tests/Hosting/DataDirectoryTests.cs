@@ -34,6 +34,14 @@ public sealed class DataDirectoryTests : IDisposable
         Assert.Equal(content, await File.ReadAllTextAsync(file));
     }
 
+    [Fact]
+    public async Task A_user_without_a_name_who_may_not_write_is_told_by_its_number()
+    {
+        ServiceCommand start = await ServiceCommand.RunAsync(["unshare", "--map-user=54321"], "--LockService:DataDirectory=/sys/lockservice");
+
+        Assert.Contains("the user with uid 54321 cannot write to /sys/lockservice.", start.Errors, StringComparison.Ordinal);
+    }
+
     /// <summary>Only the service sees these file systems, so that nobody needs to be root.</summary>
     [Theory]
     [InlineData("gone after a restart, since it is in memory only", "mount -t tmpfs tmpfs $0")]
