@@ -43,6 +43,8 @@ internal static class Program
             AuditCommand.New(),
             TopCommand.New(),
             ServeCommand.New(),
+            BackupCommands.NewBackup(),
+            BackupCommands.NewRestore(),
             BenchCommand.New(),
             CompletionCommand.New(),
         };

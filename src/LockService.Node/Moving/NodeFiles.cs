@@ -4,19 +4,30 @@ using LockService.Node.Tree;
 
 namespace LockService.Node.Moving;
 
-/// <summary>The data of a stopped <see cref="ZooKeeperNode"/>: what is in <see cref="NodeOptions.Directory"/>.</summary>
+/// <summary>The data of a <see cref="ZooKeeperNode"/>: what is in <see cref="NodeOptions.Directory"/>.</summary>
 internal static class NodeFiles
 {
     /// <summary>So much is written at once.</summary>
     private const long BatchBytes = 4 * 1024 * 1024;
 
-    internal static ServerState Read(string directory)
+    /// <param name="directory">That of the node, which may run.</param>
+    /// <param name="scratch">A new directory, which is removed again.</param>
+    internal static ServerState Read(string directory, string scratch)
     {
-        if (!DurableMap.IsIn(directory))
+        PrivateFiles.CreateDirectory(scratch);
+        try
         {
-            throw new InvalidDataException($"{directory} has no data of the service.");
+            LiveCopy.Make(Path.Combine(directory, DurableMap.FileName), Path.Combine(scratch, DurableMap.FileName));
+            return Load(scratch);
         }
+        finally
+        {
+            Directory.Delete(scratch, recursive: true);
+        }
+    }
 
+    private static ServerState Load(string directory)
+    {
         var state = new ServerState();
         using DurableMap map = DurableMap.Open(directory, long.MaxValue);
         state.Zxid = new TreeStore(map).Load(state.Tree, out _, out IReadOnlyList<StoredSession> sessions);
@@ -33,11 +44,6 @@ internal static class NodeFiles
     /// <summary>Writes the data of a new node. It is there when it is complete.</summary>
     internal static void Write(ServerState state, string directory)
     {
-        if (Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory).Any())
-        {
-            throw new InvalidDataException($"{directory} is not empty. Name a new directory.");
-        }
-
         string unfinished = Path.Combine(directory, "unfinished");
         using (DurableMap map = DurableMap.Open(unfinished, long.MaxValue))
         {

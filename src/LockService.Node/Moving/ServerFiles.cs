@@ -16,29 +16,12 @@ internal static class ServerFiles
     private const string Log = "log.";
 
     /// <summary>Writes the data of a new server.</summary>
-    /// <returns>The file.</returns>
-    internal static string Write(ServerState state, string directory)
+    internal static void Write(ServerState state, string directory)
     {
         string version = Path.Combine(directory, Version);
-        if (Directory.Exists(version))
-        {
-            throw new InvalidDataException($"{version} exists. Name a new directory: a server must find nothing else in it.");
-        }
-
         PrivateFiles.CreateDirectory(directory);
         PrivateFiles.CreateDirectory(version);
-        string path = Path.Combine(version, $"{Snapshot}{state.NextZxid:x}");
-        string unfinished = Path.Combine(directory, "unfinished");
-        File.Delete(unfinished);
-        using (FileStream file = PrivateFiles.Create(unfinished))
-        using (var writer = new SnapshotWriter(file))
-        {
-            writer.Write(state);
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(unfinished, path);
-        return path;
+        SnapshotWriter.WriteFile(state, Path.Combine(version, $"{Snapshot}{state.NextZxid:x}"), Path.Combine(directory, "unfinished"), SnapshotWriter.NoDatabaseId);
     }
 
     /// <summary>Reads the newest snapshot and what came after it. The server may run meanwhile: then this is what it had at some moment.</summary>
@@ -128,7 +111,7 @@ internal static class ServerFiles
         string version = Path.Combine(source, Version);
         return File.Exists(source) ? [source]
             : Directory.Exists(version) ? Directory.GetFiles(version)
-            : throw new InvalidDataException($"{source} is neither a snapshot nor the data directory of a ZooKeeper server, which has a directory {Version}.");
+            : throw new InvalidDataException($"{source} is not the data directory of the service, nor a snapshot, nor the data directory of a ZooKeeper server, which has a directory {Version}.");
     }
 
     private static string[] Named(string[] files, string prefix) =>

@@ -21,16 +21,18 @@ internal sealed class SnapshotReader(FileStream file)
     private long _key;
 
     /// <summary>Adds everything to a state that has nothing yet.</summary>
+    /// <returns>Its <c>dbid</c>.</returns>
     /// <exception cref="InvalidDataException">This is no snapshot, or a damaged one.</exception>
-    internal void ReadInto(ServerState state)
+    internal long ReadInto(ServerState state)
     {
         // int magic, int version, long dbid
         if (!Take(sizeof(int)).SequenceEqual(SnapshotWriter.Magic))
         {
-            throw Damaged("is not a snapshot of ZooKeeper");
+            throw Damaged("is neither a backup nor a snapshot of ZooKeeper");
         }
 
-        Take(sizeof(int) + sizeof(long));
+        Take(sizeof(int));
+        long databaseId = ReadLong();
         for (int left = ReadCount(sizeof(long) + sizeof(int)); left > 0; left--)
         {
             state.Sessions[ReadLong()] = TimeSpan.FromMilliseconds(ReadInt());
@@ -47,10 +49,7 @@ internal sealed class SnapshotReader(FileStream file)
         }
 
         long sum = _sum.Value;
-        if (ReadLong() != sum)
-        {
-            throw Damaged("is damaged: its checksum is another one");
-        }
+        return ReadLong() == sum ? databaseId : throw Damaged("is damaged: its checksum is another one");
     }
 
     // See SnapshotWriter.Write.

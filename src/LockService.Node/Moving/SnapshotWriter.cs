@@ -1,3 +1,4 @@
+using LockService.Node.Storage;
 using LockService.Node.Tree;
 using LockService.ZooKeeper;
 using LockService.ZooKeeper.Protocol;
@@ -10,6 +11,9 @@ namespace LockService.Node.Moving;
 /// </remarks>
 internal sealed class SnapshotWriter(Stream output) : IDisposable
 {
+    /// <summary>The <c>dbid</c> that servers write.</summary>
+    internal const long NoDatabaseId = -1;
+
     private const int Version = 2;
     private const int FlushedBytes = 64 * 1024;
 
@@ -27,12 +31,26 @@ internal sealed class SnapshotWriter(Stream output) : IDisposable
 
     internal static ReadOnlySpan<byte> Magic => "ZKSN"u8;
 
+    /// <summary>Writes a file, which has another name until it is complete.</summary>
+    internal static void WriteFile(ServerState state, string path, string unfinished, long databaseId)
+    {
+        File.Delete(unfinished);
+        using (FileStream file = PrivateFiles.Create(unfinished))
+        using (var writer = new SnapshotWriter(file))
+        {
+            writer.Write(state, databaseId);
+            file.Flush(flushToDisk: true);
+        }
+
+        File.Move(unfinished, path);
+    }
+
     // int magic, int version, long dbid; map<long session, int timeout>; map<long number, vector<ACL>>; nodes; ustring "/"; long sum, ustring "/"
-    internal void Write(ServerState state)
+    private void Write(ServerState state, long databaseId)
     {
         _bytes.WriteRaw(Magic);
         _bytes.WriteInt(Version);
-        _bytes.WriteLong(-1);
+        _bytes.WriteLong(databaseId);
         _bytes.WriteInt(state.Sessions.Count);
         foreach ((long session, TimeSpan timeout) in state.Sessions)
         {

@@ -11,7 +11,7 @@ namespace LockService.Node.Storage;
 /// </remarks>
 internal sealed class DurableMap : IDisposable
 {
-    private const string FileName = "map.db";
+    internal const string FileName = "map.db";
 
     private readonly object _gate = new();
     private readonly MapTables _tables;

@@ -20,16 +20,18 @@ public sealed class MoveTests : IDisposable
     [Fact]
     public async Task Nobody_loses_anything_when_the_service_moves_to_an_ensemble_and_back()
     {
+        File.CreateSymbolicLink(Path.Combine(_directory, "lockservice"), Path.Combine(AppContext.BaseDirectory, "LockService.Api"));
+        File.CreateSymbolicLink(Path.Combine(_directory, "lockctl"), Lockctl.Path);
         Belongings first = await WhileServingAsync("", Data, Belongings.TakeAsync);
-        await RunAsync("export --from \"$data\" --to \"$copy\"", ("data", Data), ("copy", Copy));
-
-        await RunAsync("import --from \"$copy\"/version-2/snapshot.* --to \"$data\"", ("copy", Copy), ("data", Path.Combine(_directory, "restored")));
+        await RunAsync("backup \"$file\" --from \"$data\"", ("file", "first"), ("data", Data));
+        await RunAsync("restore \"$file\" --to-zookeeper \"$copy\"", ("file", "first"), ("copy", Copy));
 
         await using ZooKeeperEnsemble ensemble =
             await ZooKeeperEnsemble.StartNewAsync(new ZooKeeperServerOptions { Snapshots = Path.Combine(Copy, "version-2") });
         Belongings second = await WhileServingAsync(ensemble.ConnectString, Data, first.UseAsync);
         string leader = (await ensemble.LeaderAsync()).DataDirectory;
-        await RunAsync("import --from \"$zookeeper\" --to \"$copy\"", ("zookeeper", leader), ("copy", Back));
+        await RunAsync("backup \"$file\" --from \"$data\"", ("file", "second"), ("data", leader));
+        await RunAsync("restore \"$file\" --to \"$copy\"", ("file", "second"), ("copy", Back));
         Belongings third = await WhileServingAsync("", Back, second.UseAsync);
 
         Assert.True(first.Token < second.Token && second.Token < third.Token, $"{first.Token}, {second.Token}, {third.Token}");
@@ -48,10 +50,11 @@ public sealed class MoveTests : IDisposable
     }
 
     /// <summary>Runs a command of the page, which must have it in this form.</summary>
-    private static async Task RunAsync(string command, params (string Name, string Value)[] variables)
+    private async Task RunAsync(string command, params (string Name, string Value)[] variables)
     {
-        string line = File.ReadLines(Repository.File("docs/moving.md")).Single(line => line == $"dotnet LockService.Api.dll {command}");
-        var start = new ProcessStartInfo("sh", ["-c", line]) { WorkingDirectory = AppContext.BaseDirectory, RedirectStandardError = true };
+        string line = File.ReadLines(Repository.File("docs/moving.md")).Single(line => line == $"lockctl {command}");
+        var start = new ProcessStartInfo("sh", ["-c", line]) { WorkingDirectory = _directory, RedirectStandardError = true };
+        start.Environment["PATH"] = $"{_directory}:{start.Environment["PATH"]}";
         foreach ((string name, string value) in variables)
         {
             start.Environment[name] = value;

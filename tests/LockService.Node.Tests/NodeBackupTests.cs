@@ -1,3 +1,5 @@
+using LockService.Node.Moving;
+using LockService.Node.Tree;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -6,7 +8,7 @@ using Xunit;
 namespace LockService.Node.Tests;
 
 /// <summary>What is copied between a node and a server of Apache ZooKeeper is the same there, down to the last version.</summary>
-public sealed class NodeMoveTests : IDisposable
+public sealed class NodeBackupTests : IDisposable
 {
     private static readonly UserPassword s_ann = new("ann", "secret");
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-move-").FullName;
@@ -29,8 +31,8 @@ public sealed class NodeMoveTests : IDisposable
         SortedDictionary<string, string> original = await TreeContent.ReadAsync(client);
         node.Dispose();
 
-        MovedData up = NodeMove.ToEnsemble(Data, Copy);
-        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions { Snapshots = Path.GetDirectoryName(up.Path) });
+        MovedData up = NodeBackup.RestoreEnsemble(BackUp(Data).Path, Copy);
+        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions { Snapshots = Path.Combine(Copy, "version-2") });
         await using ZooKeeperClient onServer = Open(server.Port);
         SortedDictionary<string, string> moved = await TreeContent.ReadAsync(onServer);
         Stat next = (await onServer.CreateAsync("/next")).Stat!.Value;
@@ -38,7 +40,7 @@ public sealed class NodeMoveTests : IDisposable
         SortedDictionary<string, string> changed = await TreeContent.ReadAsync(onServer);
 
         // The server runs on.
-        MovedData down = NodeMove.FromServer([server.DataDirectory], Back);
+        MovedData down = NodeBackup.RestoreNode(BackUp(server.DataDirectory).Path, Back);
         using ZooKeeperNode again = Start(Back);
         await using ZooKeeperClient onNode = Open(again.Port!.Value);
 
@@ -62,8 +64,7 @@ public sealed class NodeMoveTests : IDisposable
         await client.CreateAsync("/persistent");
         node.Dispose();
 
-        MovedData snapshot = NodeMove.ToEnsemble(Data, Copy);
-        NodeMove.FromServer([snapshot.Path], Back);
+        NodeBackup.RestoreNode(BackUp(Data).Path, Back);
         using ZooKeeperNode again = Start(Back);
         await using ZooKeeperClient later = Open(again.Port!.Value);
 
@@ -87,7 +88,7 @@ public sealed class NodeMoveTests : IDisposable
         node.Dispose();
 
         // The root, three nodes of ZooKeeper's own, and the holder.
-        Assert.Equal(5, NodeMove.ToEnsemble(Data, Copy).Nodes);
+        Assert.Equal(5, BackUp(Data).Nodes);
     }
 
     /// <summary>A server writes its snapshot while changes go on: it has a part of what its log says as well.</summary>
@@ -114,7 +115,7 @@ public sealed class NodeMoveTests : IDisposable
         string version = Directory.CreateDirectory(Path.Combine(Copy, "version-2")).FullName;
         string early = Path.Combine(version, $"snapshot.{begun:x}");
         File.Copy(newest, early);
-        Assert.Throws<InvalidDataException>(() => NodeMove.FromServer([early], Back));
+        Assert.Throws<InvalidDataException>(() => BackUp(early));
 
         // The server could as well have its logs elsewhere.
         string logs = Directory.CreateDirectory(Path.Combine(_directory, "logs", "version-2")).FullName;
@@ -123,7 +124,7 @@ public sealed class NodeMoveTests : IDisposable
             File.Copy(log, Path.Combine(logs, Path.GetFileName(log)));
         }
 
-        NodeMove.FromServer([Copy, Path.GetDirectoryName(logs)!], Back);
+        NodeBackup.RestoreNode(BackUp(Copy, Path.GetDirectoryName(logs)!).Path, Back);
 
         using ZooKeeperNode node = Start(Back);
         await using ZooKeeperClient onNode = Open(node.Port!.Value);
@@ -134,15 +135,16 @@ public sealed class NodeMoveTests : IDisposable
     public async Task What_is_incomplete_is_refused()
     {
         Start(Data).Dispose();
-        string snapshot = NodeMove.ToEnsemble(Data, Copy).Path;
+        string snapshot = BackUp(Data).Path;
+        NodeBackup.RestoreEnsemble(snapshot, Copy);
         byte[] whole = await File.ReadAllBytesAsync(snapshot);
 
         // Servers may keep their logs elsewhere: what is here may be old.
-        Assert.Contains("dataLogDir", Refusal(() => NodeMove.FromServer([Copy], Back)), StringComparison.Ordinal);
+        Assert.Contains("dataLogDir", Refusal(() => BackUp(Copy)), StringComparison.Ordinal);
         for (int length = 0; length < whole.Length - 5; length += 7)
         {
             await File.WriteAllBytesAsync(snapshot, whole[..length]);
-            Refusal(() => NodeMove.FromServer([snapshot], Back));
+            Refusal(() => NodeBackup.RestoreNode(snapshot, Back));
         }
 
         for (int at = 0; at < whole.Length - 5; at += 7)
@@ -150,26 +152,112 @@ public sealed class NodeMoveTests : IDisposable
             byte[] damaged = [.. whole];
             damaged[at] ^= 4;
             await File.WriteAllBytesAsync(snapshot, damaged);
-            Refusal(() => NodeMove.FromServer([snapshot], Back));
+            Refusal(() => NodeBackup.RestoreNode(snapshot, Back));
         }
 
         Assert.False(Directory.Exists(Back));
     }
 
     [Fact]
-    public void Nothing_is_written_over_and_nothing_is_copied_while_it_changes()
+    public void Nothing_is_written_over_and_only_backups_are_restored()
     {
-        using (ZooKeeperNode node = Start(Data))
+        Start(Data).Dispose();
+        string backup = BackUp(Data).Path;
+
+        Refusal(() => NodeBackup.Write([Data], backup));
+        Refusal(() => NodeBackup.RestoreNode(backup, Data));
+        Refusal(() => NodeBackup.RestoreEnsemble(backup, Data));
+        Refusal(() => BackUp(Back));
+        NodeBackup.RestoreEnsemble(backup, Copy);
+        Refusal(() => NodeBackup.RestoreNode(Directory.GetFiles(Path.Combine(Copy, "version-2")).Single(), Back));
+    }
+
+    [Fact]
+    public async Task Tokens_rise_whichever_backup_is_restored_and_however_often()
+    {
+        List<long> tokens = [await TokenAsync(Data)];
+        string older = BackUp(Data).Path;
+        tokens.Add(await TokenAsync(Data));
+        string newer = BackUp(Data).Path;
+        tokens.Add(await TokenAsync(Data));
+
+        foreach (string backup in new[] { newer, newer, older })
         {
-            Assert.ThrowsAny<IOException>(() => NodeMove.ToEnsemble(Data, Copy));
+            tokens.Add(await TokenAsync(NodeBackup.RestoreNode(backup, $"{Back}{tokens.Count}").Path));
         }
 
-        string snapshot = NodeMove.ToEnsemble(Data, Copy).Path;
+        // What an operator knows besides.
+        tokens.Add(1L << 50);
+        await File.AppendAllTextAsync(Path.Combine(_directory, "restored-tokens"), $"{tokens[^1]}");
+        tokens.Add(await TokenAsync(NodeBackup.RestoreNode(older, Back).Path));
 
-        Refusal(() => NodeMove.ToEnsemble(Data, Copy));
-        Refusal(() => NodeMove.FromServer([snapshot], Data));
-        Refusal(() => NodeMove.ToEnsemble(Back, Copy));
-        Refusal(() => NodeMove.FromServer([Data], Back));
+        Assert.Equal(tokens.Distinct().Order(), tokens);
+    }
+
+    /// <summary>Each transaction gives its number to two nodes that lie far apart, and so large ones that the log begins anew every few transactions.</summary>
+    [Fact]
+    public async Task A_backup_of_a_node_that_is_written_has_one_moment_and_all_that_was_acknowledged_before()
+    {
+        const int Pairs = 40;
+        using ZooKeeperNode node = Start(Data);
+        await using ZooKeeperClient client = Open(node.Port!.Value);
+        byte[] data = new byte[50_000];
+        await Task.WhenAll(Enumerable.Range(0, 2 * Pairs).Select(i => client.CreateAsync($"/{i}", data)));
+        int written = 0;
+        for (int round = 0; round < 3; round++)
+        {
+            int before = written;
+            Task<MovedData> backup = Task.Run(() => BackUp(Data));
+            for (; written < before + 60; written++)
+            {
+                Array.Fill(data, (byte)(1 + (written / Pairs)));
+                await client.CommitAsync(new Transaction().SetData($"/{written % Pairs}", data, -1).SetData($"/{Pairs + (written % Pairs)}", data, -1));
+            }
+
+            ServerState state = BackupFile.Restore((await backup).Path);
+            TreeNode[] nodes = [.. Enumerable.Range(0, 2 * Pairs).Select(i => state.Tree.Find($"/{i}")!)];
+            int moment = nodes.Take(Pairs).Sum(one => one.Version);
+            Assert.InRange(moment, before, written);
+            Assert.Equal(Enumerable.Range(0, 2 * Pairs).Select(i => (moment + Pairs - 1 - (i % Pairs)) / Pairs), nodes.Select(one => one.Version));
+            Assert.All(nodes, one => Assert.False(one.Data.AsSpan().ContainsAnyExcept((byte)one.Version)));
+        }
+    }
+
+    [Fact]
+    public async Task A_copy_during_which_the_log_began_anew_is_made_again()
+    {
+        using ZooKeeperNode node = Start(Data);
+        await using ZooKeeperClient client = Open(node.Port!.Value);
+        var copied = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var written = new ManualResetEventSlim();
+        Directory.CreateDirectory(Copy);
+        Task copying = Task.Run(() => LiveCopy.Make($"{Data}/map.db", $"{Copy}/map.db", (from, to) =>
+        {
+            File.Copy(from, to, overwrite: true);
+            copied.TrySetResult();
+            written.Wait();
+        }));
+
+        await Eventually.CompletesAsync("the file is copied, and its log is not", copied.Task);
+        for (int i = 0; i < 20; i++)
+        {
+            await client.CreateAsync($"/{i}", new byte[500_000]);
+        }
+
+        written.Set();
+        await copying;
+
+        // With the root and three nodes of ZooKeeper's own.
+        Assert.Equal(24, BackUp(Copy).Nodes);
+    }
+
+    private MovedData BackUp(params string[] sources) => NodeBackup.Write(sources, Path.Combine(_directory, Path.GetRandomFileName()));
+
+    private static async Task<long> TokenAsync(string directory)
+    {
+        using ZooKeeperNode node = Start(directory);
+        await using ZooKeeperClient client = Open(node.Port!.Value);
+        return (await client.CreateAsync("/token-", mode: CreateMode.PersistentSequential)).Stat!.Value.CreatedZxid;
     }
 
     private static string Refusal(Action move) => Assert.Throws<InvalidDataException>(move).Message;
