@@ -66,6 +66,9 @@ public sealed record CoordinationOptions
     /// </summary>
     public int MaxWaiters { get; init; } = 10_000;
 
+    /// <summary>Resources that have series of their own in metrics: <c>locks/report</c>, or <c>queues/mail-*</c> for one series of all that begin so. Default: none.</summary>
+    public IReadOnlyList<string> MetricNames { get; init; } = [];
+
     /// <summary>
     /// From when on a lease counts as expiring soon: percent of it that are left. Default 33, range 1 to 90. Low: holders are warned too late to
     /// renew. High: they are warned although all is well.

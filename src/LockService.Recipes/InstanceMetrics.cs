@@ -13,8 +13,6 @@ internal sealed class InstanceMetrics(Coordination instance)
     private readonly (string For, WaiterSeats Seats)[] _seats =
         [("leases", instance.Held.Seats), ("messages", instance.Queueing.Seats), ("barriers", instance.Barriers.Seats)];
 
-    private QueueCensus.Finding? Census => instance.Queues.Census.Last;
-
     /// <summary>Adds them to a meter, with which they go.</summary>
     internal void AddTo(Meter meter)
     {
@@ -30,11 +28,15 @@ internal sealed class InstanceMetrics(Coordination instance)
         meter.CreateObservableGauge("lockservice.store.names.limit", () => _budget.NamesLimit, name, "Names of one kind that may be in use before new ones are refused");
 
         // Told by the instance that sweeps.
-        meter.CreateObservableGauge("lockservice.queues.ready", () => Known(Census?.Ready), message, "Messages that could be delivered, in all queues");
-        meter.CreateObservableGauge("lockservice.queues.dead", () => Known(Census?.Dead), message, "Dead letters in all queues");
-        meter.CreateObservableGauge("lockservice.queues.paused", () => Known(Census?.Paused), "{queue}", "Queues that hand out no messages until somebody resumes them");
-        meter.CreateObservableGauge("lockservice.queues.oldest", () => Known(Census?.Oldest.TotalSeconds), "s", "Age of the oldest message in those queues that have some ready");
+        meter.CreateObservableGauge("lockservice.queues.ready", () => Census(found => found.Ready), message, "Messages that could be delivered, in all queues");
+        meter.CreateObservableGauge("lockservice.queues.dead", () => Census(found => found.Dead), message, "Dead letters in all queues");
+        meter.CreateObservableGauge("lockservice.queues.paused", () => Census(found => found.Paused), "{queue}", "Queues that hand out no messages until somebody resumes them");
+        meter.CreateObservableGauge("lockservice.queues.oldest", () => Census(found => found.Oldest.TotalSeconds), "s", "Age of the oldest message in those queues that have some ready");
     }
+
+    private IEnumerable<Measurement<T>> Census<T>(Func<QueueCensus.Finding, T> value)
+        where T : struct => instance.Queues.Census.Last.Select(found =>
+            found.Label.Length == 0 ? new Measurement<T>(value(found)) : new Measurement<T>(value(found), new KeyValuePair<string, object?>(NameLabels.Tag, found.Label)));
 
     private static Measurement<int> WaitersFor(string what, int callers) => new(callers, new KeyValuePair<string, object?>("for", what));
 

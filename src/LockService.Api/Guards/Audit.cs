@@ -16,7 +16,7 @@ internal sealed partial class Audit(
 
     private readonly ILogger _log = logs.CreateLogger(Category);
 
-    public Task InvokeAsync(HttpContext context) => _log.IsEnabled(LogLevel.Information) ? ServeAsync(context) : next(context);
+    public Task InvokeAsync(HttpContext context) => _log.IsEnabled(LogLevel.Information) || options.AuditFile is not null ? ServeAsync(context) : next(context);
 
     private async Task ServeAsync(HttpContext context)
     {
@@ -45,7 +45,7 @@ internal sealed partial class Audit(
     {
         ReadOnlySpan<byte> line = AuditLine.Of(context, problem, names, clock.GetUtcNow());
         memory.Add(sort, line);
-        if (service.HasJsonLogs)
+        if (service.HasJsonLogs || options.AuditFile is not null)
         {
             trail.Add(sort, line);
             return;

@@ -34,6 +34,12 @@ internal sealed record GuardOptions
     /// <summary>Requests that each principal, or each address without one, may send in a second, probes apart; range 1 to 1,000,000. Default: no limit.</summary>
     public int? RequestsPerSecond { get; init; }
 
+    /// <summary>The file that gets the audit, whatever the level of the log is. Default: none, and it is a part of the log.</summary>
+    public string? AuditFile { get; init; }
+
+    /// <summary>The size at which that file is rotated. Default 100 MiB, range 1 MiB to 16 GiB. Small: less is kept. Large: the disk needs room for ten times as much.</summary>
+    public long AuditFileBytes { get; init; } = 100 * 1024 * 1024;
+
     /// <summary>Whether reads are audited like changes and refusals. Default: false. True: a line for each request.</summary>
     public bool AuditReads { get; init; }
 

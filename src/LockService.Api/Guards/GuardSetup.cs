@@ -21,8 +21,7 @@ internal static class GuardSetup
         builder.Services.AddSingleton<LongBodies>();
         builder.Services.AddSingleton<TakeTurnForLongAnswer>(services => services.GetRequiredService<UnreadAnswers>().TakeTurnAsync);
         builder.Services.AddSingleton<AuditMemory>();
-        // The writer of the other logs locks itself while it writes.
-        builder.Services.AddSingleton(services => new AuditTrail(Console.OpenStandardOutput(), Console.Out, services.GetRequiredService<TimeProvider>()));
+        builder.Services.AddSingleton(services => OpenTrail(options, services.GetRequiredService<TimeProvider>()));
         builder.Services.AddCors(cors => cors.AddDefaultPolicy(policy => Allow(policy, options)));
         // After the framework's own setup, which believes everybody if ASPNETCORE_FORWARDEDHEADERS_ENABLED is set.
         builder.Services.PostConfigure<ForwardedHeadersOptions>(forwarded => Believe(forwarded, options));
@@ -41,6 +40,19 @@ internal static class GuardSetup
         {
             app.UseCors();
         }
+    }
+
+    private static AuditTrail OpenTrail(GuardOptions options, TimeProvider clock)
+    {
+        if (options.AuditFile is not { } path)
+        {
+            // The writer of the other logs locks itself while it writes.
+            return new AuditTrail(Console.OpenStandardOutput(), Console.Out, clock);
+        }
+
+        // A service that cannot write it does not start.
+        RotatingFile.Open(path).Dispose();
+        return new AuditTrail(new RotatingFile(path, options.AuditFileBytes), new object(), clock);
     }
 
     /// <summary>No credentials of the browser's own: a page says who asks in a header that it sets itself.</summary>

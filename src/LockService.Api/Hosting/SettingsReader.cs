@@ -15,6 +15,9 @@ namespace LockService.Api.Hosting;
 /// </summary>
 internal sealed partial class SettingsReader
 {
+    /// <summary>Each makes some 30 series.</summary>
+    private const int MaxMetricNames = 100;
+
     private readonly IConfigurationSection _section;
     private readonly SettingNames _names;
     private readonly List<string> _mistakes = [];
@@ -78,6 +81,7 @@ internal sealed partial class SettingsReader
                 Credentials = security.ReadCredentials(encrypted: tls is not null),
                 Root = root,
                 Bridges = ReadBridges("Bridges", servers.Chroot, root),
+                MetricNames = ReadMetricNames("MetricNames"),
                 SessionTimeout = ReadMilliseconds("SessionTimeoutMs", store.SessionTimeout, 1_000, 60_000),
                 StoreDeadline = ReadMilliseconds("StoreDeadlineMs", store.StoreDeadline, 100, 60_000),
                 ExpiringSoonPercent = (int)ReadInteger("ExpiringSoonPercent", store.ExpiringSoonPercent, 1, 90),
@@ -119,6 +123,8 @@ internal sealed partial class SettingsReader
         MaxUnreadBytes = ReadInteger("MaxUnreadMegabytes", defaults.MaxUnreadBytes >> 20, 8, 16_384) << 20,
         PrincipalSharePercent = ReadOptional("PrincipalSharePercent", 1, 100),
         RequestsPerSecond = ReadOptional("RequestsPerSecond", 1, 1_000_000),
+        AuditFile = Text("AuditFile"),
+        AuditFileBytes = ReadInteger("AuditFileMegabytes", defaults.AuditFileBytes >> 20, 1, 16_384) << 20,
         AuditReads = IsOn("AuditReads"),
         AuditMemoryBytes = (int)ReadInteger("AuditMemoryMegabytes", defaults.AuditMemoryBytes >> 20, 1, 1024) << 20,
     };
@@ -166,6 +172,17 @@ internal sealed partial class SettingsReader
         }
 
         return digest;
+    }
+
+    private string[] ReadMetricNames(string key)
+    {
+        string[] entries = Text(key)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
+        if (entries.Length > MaxMetricNames || !Array.TrueForAll(entries, entry => MetricNameForm().IsMatch(entry)))
+        {
+            AddMistake(key, $"it is not a list like locks/report,queues/mail-*, of at most {MaxMetricNames} locks, elections, semaphores, groups, once or queues.");
+        }
+
+        return entries;
     }
 
     private string ReadRoot(string key, string fallback)
@@ -241,4 +258,7 @@ internal sealed partial class SettingsReader
 
     [GeneratedRegex(@"^(?<names>[A-Za-z0-9._:@~-]+\*?|\*)=(?<recipe>kazoo|InterProcessMutex|InterProcessReadWriteLock):(?<path>/.+)\z", RegexOptions.IgnoreCase)]
     private static partial Regex BridgeForm();
+
+    [GeneratedRegex(@"^(locks|elections|semaphores|groups|once|queues)/[^*]+\*?\z")]
+    private static partial Regex MetricNameForm();
 }

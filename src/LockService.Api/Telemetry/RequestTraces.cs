@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using LockService.Api.Problems;
+using LockService.Api.Requests;
 
 namespace LockService.Api.Telemetry;
 
@@ -43,7 +44,8 @@ internal sealed class RequestTraces(RequestDelegate next, IConfiguration configu
         string method = context.Request.Method;
         using Activity? request = s_source.StartActivity(route is null ? method : $"{method} {route}", ActivityKind.Server, parent);
         request?.SetTag("http.request.method", method).SetTag("http.route", route).SetTag("url.scheme", context.Request.Scheme)
-            .SetTag("url.path", route is null ? null : LoggedPath.Of(context));
+            .SetTag("url.path", route is null ? null : LoggedPath.Of(context)).SetTag("client.address", CallerAddress.Of(context))
+            .SetTag("server.address", context.Request.Host.Host).SetTag("server.port", context.Request.Host.Port);
         await next(context);
         int status = context.Response.StatusCode;
         request?.SetTag("http.response.status_code", status);

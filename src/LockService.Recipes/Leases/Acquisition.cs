@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using LockService.Recipes.Store;
 
 namespace LockService.Recipes.Leases;
@@ -154,6 +155,7 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
     private async Task WaitForRoomAsync(WaitingCaller caller, Task news, CancellationToken cancellation)
     {
         HasQueued = true;
+        using Activity? activity = Tracing.Start("wait for room");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, services.Draining);
         await services.Overflow.WaitAsync(_admission.FullPath, caller, news, Left, services.Clock, stop.Token).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
@@ -166,6 +168,7 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
     private async Task WaitAsync(WaitingCaller caller, CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, services.Draining);
+        using Activity? activity = Tracing.Start("wait for holder");
         void Show() => services.Calls.Run(() => ShowAsync(caller));
         if (_options.Liveness is { } liveness)
         {

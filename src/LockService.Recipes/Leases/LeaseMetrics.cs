@@ -5,7 +5,7 @@ namespace LockService.Recipes.Leases;
 
 /// <summary>
 /// What operators see of leases: how long callers wait for them, how many are refused, how long they are held and how they end. All is told by kind, as in
-/// routes. Names are never tags: they are in <see cref="Hot"/>.
+/// routes. Names are tags only as <see cref="NameLabels"/> allows: the busiest are in <see cref="Hot"/>.
 /// </summary>
 internal sealed class LeaseMetrics
 {
@@ -14,11 +14,13 @@ internal sealed class LeaseMetrics
     private readonly string _root;
     private readonly Histogram<double> _waited;
     private readonly Histogram<double> _held;
-    private readonly Dictionary<string, KindCounts> _kinds = LeaseKind.All.ToDictionary(kind => kind.Folder, kind => new KindCounts(kind));
+    private readonly Dictionary<string, KindCounts> _kinds;
 
-    internal LeaseMetrics(Meter meter, string root, TimeProvider clock)
+    internal LeaseMetrics(Meter meter, CoordinationOptions options, TimeProvider clock)
     {
-        _root = root;
+        _root = options.Root;
+        _kinds = LeaseKind.All.ToDictionary(kind => kind.Folder, kind => new KindCounts(kind, new NameLabels(options, kind.Folder)));
+        KindCounts[] series = [.. _kinds.Values.SelectMany(kind => kind.Named.Values.Prepend(kind))];
         Hot = new HotMinutes(clock);
 
         // From what takes a transaction to what takes as long as anybody may wait.
@@ -37,10 +39,10 @@ internal sealed class LeaseMetrics
 
         // These are there with 0 from the beginning: an alert sees the first event only if there was a value before it.
         meter.CreateObservableCounter(
-            "lockservice.leases.refused", () => _kinds.Values.Select(kind => kind.MeasureRefused()), "{request}", "Requests for a lease that did not get it in time, by kind");
+            "lockservice.leases.refused", () => series.Select(kind => kind.MeasureRefused()), "{request}", "Requests for a lease that did not get it in time, by kind");
         meter.CreateObservableCounter(
             "lockservice.leases.ended",
-            () => _kinds.Values.SelectMany(kind => s_ends.Select(kind.MeasureEnded)),
+            () => series.SelectMany(kind => s_ends.Select(kind.MeasureEnded)),
             "{lease}",
             "Leases that ended through this instance, by kind and reason: released, expired, broken");
     }
@@ -74,7 +76,7 @@ internal sealed class LeaseMetrics
     }
 
     /// <summary>A lease was granted on what is in this directory.</summary>
-    internal void Granted(string directory, TimeSpan waited) => _waited.Record(waited.TotalSeconds, KindOf(directory).Tag);
+    internal void Granted(string directory, TimeSpan waited) => _waited.Record(waited.TotalSeconds, KindOf(directory).Tags);
 
     /// <summary>A lease has ended.</summary>
     /// <param name="resource">What it was on.</param>
@@ -95,7 +97,7 @@ internal sealed class LeaseMetrics
 
         if (!ending.IsSecondary)
         {
-            _held.Record(time.TotalSeconds, kind.Tag);
+            _held.Record(time.TotalSeconds, kind.Tags);
         }
 
         if (kind.IsRanked)
@@ -114,11 +116,12 @@ internal sealed class LeaseMetrics
     private KindCounts KindOf(string directory)
     {
         ReadOnlySpan<char> path = directory.AsSpan(_root.Length + 1);
-        return _kinds.GetAlternateLookup<ReadOnlySpan<char>>()[path[..path.IndexOf('/')]];
+        int slash = path.IndexOf('/');
+        return _kinds.GetAlternateLookup<ReadOnlySpan<char>>()[path[..slash]].Of(path[(slash + 1)..]);
     }
 
-    /// <summary>What is counted of one kind.</summary>
-    private sealed class KindCounts(LeaseKind kind)
+    /// <summary>What is counted of one kind, or of those of its resources that have one label.</summary>
+    private sealed class KindCounts(LeaseKind kind, NameLabels labels, string? label = null)
     {
         /// <summary>Requests that were refused.</summary>
         internal long Refused;
@@ -128,11 +131,15 @@ internal sealed class LeaseMetrics
 
         internal bool IsRanked => kind != LeaseKind.Group;
 
-        internal KeyValuePair<string, object?> Tag { get; } = new("kind", kind.Folder);
+        internal KeyValuePair<string, object?>[] Tags { get; } = label is null ? [new("kind", kind.Folder)] : [new("kind", kind.Folder), new(NameLabels.Tag, label)];
 
-        internal Measurement<long> MeasureRefused() => new(Interlocked.Read(ref Refused), Tag);
+        internal Dictionary<string, KindCounts> Named { get; } = label is null ? labels.All.ToDictionary(one => one, one => new KindCounts(kind, labels, one)) : [];
+
+        internal KindCounts Of(ReadOnlySpan<char> node) => Named.Count > 0 && labels.Find(ResourceName.OfNode(node.ToString())) is { } found ? Named[found] : this;
+
+        internal Measurement<long> MeasureRefused() => new(Interlocked.Read(ref Refused), Tags);
 
         internal Measurement<long> MeasureEnded(LockEventType reason) =>
-            new(Interlocked.Read(ref Ended[(int)reason]), Tag, new("reason", reason.ToString().ToLowerInvariant()));
+            new(Interlocked.Read(ref Ended[(int)reason]), [.. Tags, new("reason", reason.ToString().ToLowerInvariant())]);
     }
 }

@@ -21,7 +21,7 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
     internal LeaseServices(RecipeServices common)
         : base(common)
     {
-        Metrics = new LeaseMetrics(Lanes.Metrics.Meter, Options.Root, Clock);
+        Metrics = new LeaseMetrics(Lanes.Metrics.Meter, Options, Clock);
         Logger = Logs.CreateLogger<Locks>();
         Expiry = new LeaseExpiry(this);
         Seats = new WaiterSeats(Options.MaxWaiters);

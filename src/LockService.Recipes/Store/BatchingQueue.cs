@@ -30,7 +30,7 @@ internal abstract class BatchingQueue<T>(long capacity)
     /// <exception cref="StoreUnavailableException">There is no room.</exception>
     internal void Add(T request)
     {
-        Activity? caller = Tracing.Caller;
+        Activity? caller = Tracing.Enqueue();
         lock (_gate)
         {
             if (_size + SizeOf(request) > capacity)
@@ -171,7 +171,7 @@ internal abstract class BatchingQueue<T>(long capacity)
 
         while (_recorded.TryPeek(out (long Place, Activity Caller) first) && first.Place < _taken)
         {
-            _callers.Add(_recorded.Dequeue().Caller);
+            _callers.Add(Tracing.Dequeue(_recorded.Dequeue().Caller));
         }
     }
 }

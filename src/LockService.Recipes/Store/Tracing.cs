@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 
 namespace LockService.Recipes.Store;
 
@@ -15,6 +16,34 @@ internal static class Tracing
 
     /// <summary>Begins a part of the caller's request; null if that is not recorded.</summary>
     internal static Activity? Start(string name) => Caller is null ? null : s_source.StartActivity(name);
+
+    /// <summary>Begins the time in which the caller's request waits for its batch, within this instance; null if that is not recorded.</summary>
+    internal static Activity? Enqueue()
+    {
+        Activity? queued = Start("queued");
+        if (queued is not null)
+        {
+            Activity.Current = queued.Parent;
+        }
+
+        return queued;
+    }
+
+    /// <summary>Ends that time.</summary>
+    /// <returns>What the caller's request is doing.</returns>
+    [return: NotNullIfNotNull(nameof(queued))]
+    internal static Activity? Dequeue(Activity? queued)
+    {
+        if (queued is null)
+        {
+            return null;
+        }
+
+        Activity? current = Caller;
+        queued.Stop();
+        Activity.Current = current;
+        return queued.Parent!;
+    }
 
     /// <summary>
     /// Begins what is done for several callers at once. It is a part of the first one's trace. It has links to all of them, and they have links to it, so

@@ -24,7 +24,7 @@ internal sealed class RequestObservation
             // A child of what the caller is doing, and not its context from now on: the call returns before the request is done.
             _activity = Telemetry.Activities.StartActivity(_operation, ActivityKind.Client);
             Activity.Current = callers;
-            _activity?.SetTag("operation", _operation);
+            _activity?.SetTag("db.system.name", "zookeeper").SetTag("db.operation.name", _operation);
         }
     }
 

@@ -44,6 +44,26 @@ public sealed partial class MetricsTests(MeasuredService service)
     }
 
     [Fact]
+    public async Task Only_listed_names_are_labels()
+    {
+        foreach (string name in new[] { "listed", "listed-not", "team%2Fa", "team%2Fb" })
+        {
+            (await service.Caller.PostAsync($"/v1/locks/{name}/acquire")).Expect(200);
+            (await service.Caller.PostAsync($"/v1/queues/{name}/enqueue", """{"body":1}""")).Expect(201);
+        }
+
+        string text = "";
+        await Eventually.TrueAsync("each is counted under its label", async () =>
+        {
+            text = (await service.Caller.GetAsync("/metrics")).Expect(200).Body;
+            return Has("queues_ready", "listed", 1) && Has("leases_wait_seconds_count", "listed", 1) && Has("leases_wait_seconds_count", "team/*", 2);
+        });
+        Assert.DoesNotMatch("listed-not|team/[ab]", text);
+
+        bool Has(string metric, string name, int value) => Regex.IsMatch(text, $$"""lockservice_{{metric}}\{.*\bname="{{Regex.Escape(name)}}".*\} {{value}}\b""");
+    }
+
+    [Fact]
     public async Task Prometheus_understands_every_panel()
     {
         string[] expressions = [.. Dashboards.SelectMany(Expressions)];

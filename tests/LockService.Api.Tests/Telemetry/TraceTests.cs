@@ -38,6 +38,25 @@ public sealed class TraceTests(MeasuredService service)
     }
 
     [Fact]
+    public async Task A_slow_acquire_shows_the_wait_for_the_holder_the_queues_of_the_instance_and_ZooKeeper()
+    {
+        string trace = ActivityTraceId.CreateRandom().ToHexString();
+        string leaseId = (await service.Caller.PostAsync("/v1/locks/slow/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
+        Task<Answer> slow = service.Caller.PostAsync("/v1/locks/slow/acquire", """{"waitMs":120000}""", ("traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom().ToHexString()}-01"));
+
+        await Eventually.TrueAsync("it has entered the queue", () => Has("change", "queued") && Has("transaction", "Multi"));
+        Assert.DoesNotContain(service.Receiver.Spans, span => span.Trace == trace && span.Name == "wait for holder");
+        (await service.Caller.PostAsync("/v1/locks/slow/release", $$"""{"leaseId":"{{leaseId}}"}""")).Expect(204);
+        (await slow).Expect(200);
+
+        await Eventually.TrueAsync("its wait has ended", () => Has("acquire", "wait for holder") && Has("acquire", "queued"));
+        Assert.True(service.Receiver.Has("/v1/traces", "db.system.name"));
+
+        bool Has(string parent, string name) => service.Receiver.Spans is var spans
+            && spans.Any(span => span.Trace == trace && span.Name == name && spans.Any(above => above.Id == span.Parent && above.Name == parent));
+    }
+
+    [Fact]
     public async Task Each_request_through_a_socket_has_a_trace_of_its_own()
     {
         string opened = ActivityTraceId.CreateRandom().ToHexString();

@@ -28,8 +28,8 @@ internal sealed class Batch(List<PendingUnit> units)
     /// <summary>About what a transaction with all of them has.</summary>
     internal int Bytes => units.Sum(unit => unit.Unit.Bytes);
 
-    /// <summary>What its units are in their callers' traces.</summary>
-    internal IEnumerable<Activity?> Activities => _all.Select(unit => unit.Activity);
+    /// <summary>Ends the wait of its units in their callers' traces, and tells what they are there.</summary>
+    internal IEnumerable<Activity?> DequeueActivities() => _all.Select(unit => Tracing.Dequeue(unit.Activity));
 
     /// <summary>The next transaction to try; null if no caller waits any more and no attempt is open.</summary>
     internal Attempt? NextAttempt(string marker, int expectedVersion, long number)

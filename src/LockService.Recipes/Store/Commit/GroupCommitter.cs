@@ -70,7 +70,7 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
     {
         cancellation.ThrowIfCancellationRequested();
         using Activity? activity = Tracing.Start("change");
-        var pending = new PendingUnit(unit, deadline.Timestamp, _clock.GetTimestamp()) { Activity = activity };
+        var pending = new PendingUnit(unit, deadline.Timestamp, _clock.GetTimestamp()) { Activity = activity is null ? null : Tracing.Enqueue() };
         try
         {
             if (_loop.Stopping.IsCancellationRequested || !_waiting.TryAdd(pending))
@@ -155,7 +155,7 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
     /// <summary>Sends a batch as often as it takes to know the outcome of all of it.</summary>
     private async Task SettleAsync(Batch batch)
     {
-        using Activity? activity = Tracing.StartShared("transaction", batch.Activities);
+        using Activity? activity = Tracing.StartShared("transaction", batch.DequeueActivities());
         long? firstSentAt = null;
         for (int failures = 0; ;)
         {

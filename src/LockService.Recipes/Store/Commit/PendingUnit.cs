@@ -20,7 +20,7 @@ internal sealed class PendingUnit(AtomicWrite unit, long deadline, long submitte
     /// <summary>When it was submitted, as a timestamp of the clock.</summary>
     internal long SubmittedAt => submittedAt;
 
-    /// <summary>The part of the caller's trace that it is; null if that is not recorded.</summary>
+    /// <summary>Its wait for a batch in the caller's trace; null if that is not recorded.</summary>
     internal Activity? Activity { get; init; }
 
     internal Task<CommitResult> Answer => _answer.Task;
