@@ -40,3 +40,10 @@ internal sealed record ApiOptions
     /// </summary>
     public TimeSpan DrainDelay { get; init; } = TimeSpan.FromSeconds(1);
 }
+
+/// <summary>The settings as they are now, for those who follow what may change while the service runs.</summary>
+/// <param name="first">Those of the start.</param>
+internal sealed class CurrentSettings(ApiOptions first)
+{
+    internal ApiOptions Value { get; set; } = first;
+}

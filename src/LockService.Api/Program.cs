@@ -36,6 +36,7 @@ try
     }
 
     WebApplicationBuilder builder = ServiceDefaults.CreateBuilder(args);
+    SettingsFile.AddTo(builder);
     ApiOptions options = SettingsReader.Read(builder.Configuration, args);
     builder.AddLogs(options);
     builder.AddKestrel(options);

@@ -186,6 +186,15 @@ public sealed class Coordination : IAsyncDisposable
     public Task<IReadOnlyList<int>> ForgetAsync(string? principal, IReadOnlyList<string> records, CancellationToken cancellation) =>
         _settled.RemoveAsync(principal, records, cancellation);
 
+    /// <summary>Takes from other settings how much may be stored, how fast, and how much of it by one caller. What is there stays.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">A setting is out of its range.</exception>
+    public void ChangeQuotas(CoordinationOptions quotas)
+    {
+        ArgumentNullException.ThrowIfNull(quotas);
+        quotas.ThrowIfInvalid();
+        Services.Lanes.Budget.Limits.Change(quotas);
+    }
+
     /// <summary>
     /// Takes no new work from now on and answers all callers that wait with <see cref="DrainingException"/>. Calls under way finish.
     /// </summary>

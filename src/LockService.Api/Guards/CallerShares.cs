@@ -10,38 +10,17 @@ namespace LockService.Api.Guards;
 /// Leaves room for others, whatever one caller does: of waiting requests, event streams and unread answers, of connections, of requests in a
 /// second, and of what can be stored (<see cref="StoreAccount"/>). A caller is a principal; where nobody says who they are, an address, which has no limits unless they are set.
 /// </summary>
-internal sealed class CallerShares
+internal sealed class CallerShares(RequestDelegate next, CurrentSettings current, UnreadAnswers unread)
 {
-    private readonly RequestDelegate _next;
-    private readonly UnreadAnswers _unread;
-    private readonly int _percent;
-    private readonly bool _limitsAddresses;
-    private readonly bool _asksWho;
-    private readonly CallerQuota? _waiting;
-    private readonly CallerQuota? _following;
-    private readonly CallerQuota? _connections;
-    private readonly CallerQuota? _requests;
+    private readonly bool _asksWho = current.Value.Access.IsOn;
 
-    public CallerShares(RequestDelegate next, ApiOptions options, UnreadAnswers unread)
-    {
-        (_next, _unread) = (next, unread);
-        GuardOptions guards = options.Guards;
-        _percent = options.Coordination.CallerSharePercent;
-        _limitsAddresses = guards.PrincipalSharePercent < 100;
-        _asksWho = options.Access.IsOn;
-        if (_percent < 100)
-        {
-            _waiting = CallerQuota.AtOnce("requests that may wait", ShareOf(options.Coordination.MaxWaiters));
-            // Programs follow events beside what they do, and must not be refused a lock for that.
-            _following = CallerQuota.AtOnce("event streams, and reads that may wait", ShareOf(options.Coordination.MaxWaiters));
-            _connections = CallerQuota.AtOnce("connections", ShareOf(options.MaxConnections));
-        }
+    // Each has a timer, so it is made when it is needed.
+    private readonly Lazy<CallerQuota> _waiting = new(() => CallerQuota.AtOnce("requests that may wait"));
+    private readonly Lazy<CallerQuota> _connections = new(() => CallerQuota.AtOnce("connections"));
+    private readonly Lazy<CallerQuota> _requests = new(() => CallerQuota.PerSecond("requests a second"));
 
-        if (guards.RequestsPerSecond is { } limit)
-        {
-            _requests = CallerQuota.PerSecond("requests a second", limit);
-        }
-    }
+    /// <summary>Programs follow events beside what they do, and must not be refused a lock for that.</summary>
+    private readonly Lazy<CallerQuota> _following = new(() => CallerQuota.AtOnce("event streams, and reads that may wait"));
 
     public Task InvokeAsync(HttpContext context)
     {
@@ -51,38 +30,44 @@ internal sealed class CallerShares
         // Whoever has used up their share must not make the probes fail.
         if (endpoint?.GetMetadata<RouteAccess>()?.Area == PublicArea.Probes)
         {
-            return _next(context);
+            return next(context);
         }
 
         bool isKnown = context.User.Identity?.Name is not null;
-        bool hasShare = _limitsAddresses || isKnown;
+        ApiOptions options = current.Value;
+        bool hasShare = options.Guards.PrincipalSharePercent < 100 || isKnown;
+        int percent = hasShare ? options.Coordination.CallerSharePercent : 100;
         StoreAccount.Current = hasShare ? CallerAddress.NameOf(context) : null;
-        _requests?.Take(CallerAddress.NameOf(context)).Dispose();
+        if (options.Guards.RequestsPerSecond is { } limit)
+        {
+            _requests.Value.Take(CallerAddress.NameOf(context), limit).Dispose();
+        }
+
         if (endpoint?.GetMetadata<AnswersAtLength>() is not null)
         {
-            _unread.Require(CallerAddress.NameOf(context), hasShare ? _percent : 100);
+            unread.Require(CallerAddress.NameOf(context), percent);
         }
 
         if (connection is not null)
         {
-            Use(connection, context, isLetIn: isKnown || !_asksWho, hasShare);
+            Use(connection, context, isLetIn: isKnown || !_asksWho, percent);
         }
 
-        CallerQuota? seats = HttpMethods.IsGet(context.Request.Method) ? _following : _waiting;
-        return hasShare && seats is not null && endpoint?.GetMetadata<MayWait>() is not null
-            ? WaitAsync(context, seats.Take(CallerAddress.NameOf(context)))
-            : _next(context);
+        Lazy<CallerQuota> seats = HttpMethods.IsGet(context.Request.Method) ? _following : _waiting;
+        return percent < 100 && endpoint?.GetMetadata<MayWait>() is not null
+            ? WaitAsync(context, seats.Value.Take(CallerAddress.NameOf(context), ShareOf(options.Coordination.MaxWaiters, percent)))
+            : next(context);
     }
 
     private async Task WaitAsync(HttpContext context, RateLimitLease seat)
     {
         using (seat)
         {
-            await _next(context);
+            await next(context);
         }
     }
 
-    private void Use(ClientConnection connection, HttpContext context, bool isLetIn, bool hasShare)
+    private void Use(ClientConnection connection, HttpContext context, bool isLetIn, int percent)
     {
         try
         {
@@ -91,9 +76,9 @@ internal sealed class CallerShares
                 connection.Admit();
             }
 
-            if (hasShare && _connections is not null)
+            if (percent < 100)
             {
-                connection.Seat.Take(_connections, CallerAddress.NameOf(context));
+                connection.Seat.Take(_connections.Value, CallerAddress.NameOf(context), ShareOf(current.Value.MaxConnections, percent));
             }
         }
         catch (ProblemException)
@@ -106,5 +91,5 @@ internal sealed class CallerShares
         }
     }
 
-    private int ShareOf(long all) => (int)Math.Max(1, all * _percent / 100);
+    private static int ShareOf(long all, int percent) => (int)Math.Max(1, all * percent / 100);
 }

@@ -9,14 +9,14 @@ internal sealed class ConnectionSeat
     private volatile bool _closed;
 
     /// <exception cref="Problems.ProblemException">The caller has as many connections as they may have.</exception>
-    internal void Take(CallerQuota quota, string caller)
+    internal void Take(CallerQuota quota, string caller, int limit)
     {
         if (Volatile.Read(ref _taken)?.Caller == caller)
         {
             return;
         }
 
-        Change(new Taken(caller, quota.Take(caller)));
+        Change(new Taken(caller, quota.Take(caller, limit)));
         if (_closed)
         {
             Change(null);

@@ -69,8 +69,8 @@ internal static class ServiceDefaults
 
     internal static WebApplicationBuilder CreateBuilder(string[] args)
     {
-        // appsettings.json lies beside the program, from wherever that is started.
-        var options = new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory };
+        // appsettings.json lies beside the program, from wherever that is started. Nothing watches it: what may change is in the file of settings.
+        var options = new WebApplicationOptions { Args = ["--hostBuilder:reloadConfigOnChange=false", .. args], ContentRootPath = AppContext.BaseDirectory };
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(options);
         ((IConfigurationBuilder)builder.Configuration).Sources.Insert(0, new MemoryConfigurationSource { InitialData = s_defaults });
         return builder;
@@ -104,6 +104,7 @@ internal static class ServiceDefaults
     internal static void AddCoordination(this WebApplicationBuilder builder, ApiOptions options)
     {
         builder.Services.AddSingleton(options);
+        builder.Services.AddSingleton(new CurrentSettings(options));
         builder.Services.AddSingleton(TimeProvider.System);
         builder.Services.AddSingleton<ProblemMapper>();
         CoordinationOptions coordination = options.Coordination;

@@ -64,6 +64,7 @@ internal sealed partial class SettingsReader
 
     private ApiOptions ReadOptions(string? open)
     {
+        Text(SettingsFile.Setting);
         var defaults = new ApiOptions();
         CoordinationOptions store = defaults.Coordination;
         var security = new SecuritySettings(Text, IsOn, AddMistake);

@@ -10,7 +10,7 @@ internal sealed class LeaseShares(LeaseServices services)
 {
     private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(1);
 
-    private readonly StoreLimits _limits = new(services.Options);
+    private readonly StoreLimits _limits = services.Lanes.Budget.Limits;
     private Tally _last = new([], 0, long.MinValue);
 
     /// <summary>Refuses a principal who holds their share already.</summary>

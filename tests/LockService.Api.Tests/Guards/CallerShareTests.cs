@@ -143,7 +143,7 @@ public sealed class CallerShareTests
 
     private static CallerShares NewShares(GuardOptions guards, RequestDelegate next) => new(
         next,
-        new ApiOptions { Guards = guards, Coordination = new CoordinationOptions { MaxWaiters = 4 } },
+        new CurrentSettings(new ApiOptions { Guards = guards, Coordination = new CoordinationOptions { MaxWaiters = 4 } }),
         new UnreadAnswers(guards, TimeProvider.System, NullLogger<UnreadAnswers>.Instance));
 
     /// <summary>A request that may wait.</summary>

@@ -31,6 +31,9 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
     private string[] _leased = [];
     private readonly ConcurrentDictionary<string, Reclaim> _reclaims = new();
 
+    /// <summary>Those of the whole instance.</summary>
+    internal StoreLimits Limits => _limits;
+
     /// <summary>How many other instances there are; one as long as that is not known.</summary>
     internal int OtherInstances => _instances is { } instances ? Math.Max(0, instances() - 1) : 1;
 

@@ -22,7 +22,7 @@ internal sealed class StoreShares(GroupCommitters lanes, StoreCalls store, Coord
     private const int MaxAccounts = 10_000;
 
     private readonly string _path = $"{options.Root}/shares";
-    private readonly StoreLimits _limits = new(options);
+    private readonly StoreLimits _limits = lanes.Budget.Limits;
     private readonly ConcurrentDictionary<string, Account> _accounts = new();
     private readonly ShareSamples _samples = new(lanes, store);
 
