@@ -30,7 +30,7 @@ using LockService.Api.WebConsole;
 WebApplication app;
 try
 {
-    if (BackupCommand.TryRun(args) || NewKeyCommand.TryRun(args) || await HealthCommand.TryRunAsync(args))
+    if (BackupCommand.TryRun(args) || NewKeyCommand.TryRun(args) || await HealthCommand.TryRunAsync(args) || await CheckCommand.TryRunAsync(args))
     {
         return 0;
     }

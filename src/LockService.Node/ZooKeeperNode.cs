@@ -88,7 +88,7 @@ public sealed partial class ZooKeeperNode : IDisposable
     }
 
     /// <summary>When the system throws the directory away; null if it keeps it, as far as can be told.</summary>
-    private static string? EndOf(string directory) => !OperatingSystem.IsLinux() ? null : new DriveInfo(directory).DriveFormat switch
+    public static string? EndOf(string directory) => !OperatingSystem.IsLinux() ? null : new DriveInfo(directory).DriveFormat switch
     {
         "tmpfs" or "ramfs" => "after a restart, since it is in memory only",
         // What a container writes where no volume is mounted.

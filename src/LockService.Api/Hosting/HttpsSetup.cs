@@ -21,13 +21,9 @@ internal static class HttpsSetup
         IConfigurationSection settings = builder.Configuration.GetSection("Kestrel");
         IConfigurationSection common = settings.GetSection("Certificates:Default");
         IConfigurationSection[] endpoints = [.. settings.GetSection("Endpoints").GetChildren()];
-        foreach (IConfigurationSection certificate in endpoints.Select(CertificateOf).Append(common))
+        foreach (CertificateFiles files in FilesIn(builder.Configuration))
         {
-            if (PathIn(certificate, "Path") is { } path)
-            {
-                builder.Services.AddReloadedFile<ServerCertificate>(
-                    path, (file, before, _) => ServerCertificate.Read(file, before, PathIn(certificate, "KeyPath"), certificate["Password"]), certificate.Path);
-            }
+            builder.Services.AddReloadedFile<ServerCertificate>(files.Path, (file, before, _) => ServerCertificate.Read(file, before, files.KeyPath, files.Password), files.Setting);
         }
 
         builder.WebHost.ConfigureKestrel(kestrel =>
@@ -59,6 +55,11 @@ internal static class HttpsSetup
         });
     }
 
+    /// <summary>The certificates of the endpoints, and the one for all others.</summary>
+    internal static IEnumerable<CertificateFiles> FilesIn(IConfiguration configuration) =>
+        configuration.GetSection("Kestrel:Endpoints").GetChildren().Select(CertificateOf).Append(configuration.GetSection("Kestrel:Certificates:Default"))
+            .Where(one => PathIn(one, "Path") is not null).Select(one => new CertificateFiles(one.Path, PathIn(one, "Path")!, PathIn(one, "KeyPath"), one["Password"]));
+
     private static IConfigurationSection CertificateOf(IConfigurationSection endpoint) => endpoint.GetSection("Certificate");
 
     /// <summary>Relative to the program, as Kestrel has it.</summary>
@@ -73,3 +74,6 @@ internal static class HttpsSetup
         }
     }
 }
+
+/// <summary>Where a certificate is, and the section of the settings that says so.</summary>
+internal sealed record CertificateFiles(string Setting, string Path, string? KeyPath, string? Password);

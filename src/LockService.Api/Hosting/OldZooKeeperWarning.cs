@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using LockService.ZooKeeper;
 
@@ -10,9 +9,12 @@ namespace LockService.Api.Hosting;
 /// </summary>
 internal sealed partial class OldZooKeeperWarning(ApiOptions options, TimeProvider clock, ILogger<OldZooKeeperWarning> log) : BackgroundService
 {
-    private static readonly Version s_safe = new(3, 9, 4);
+    internal static readonly Version Safe = new(3, 9, 4);
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>Null if the answer to <c>srvr</c> tells none.</summary>
+    internal static Version? VersionIn(string answer) => ServerVersion().Match(answer) is { Success: true } match ? Version.Parse(match.Groups[1].Value) : null;
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(options.Coordination.ZooKeeper.Servers.Select(server => CheckAsync(server, stoppingToken)));
@@ -23,17 +25,12 @@ internal sealed partial class OldZooKeeperWarning(ApiOptions options, TimeProvid
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stoppingToken);
         try
         {
-            using var connection = new TcpClient();
-            await connection.ConnectAsync(server.Host, server.Port, ends.Token);
-            await connection.GetStream().WriteAsync("srvr"u8.ToArray(), ends.Token);
-            using var reader = new StreamReader(connection.GetStream());
-            string? line = await reader.ReadLineAsync(ends.Token);
-            if (ServerVersion().Match(line ?? "") is { Success: true } match && Version.Parse(match.Groups[1].Value) < s_safe)
+            if (VersionIn(await FourLetterWord.AskAsync(server, "srvr", tls: null, ends.Token)) is { } version && version < Safe)
             {
-                Log.CanLose(log, server, match.Groups[1].Value);
+                Log.CanLose(log, server, version);
             }
         }
-        catch (Exception e) when (e is SocketException or IOException or OperationCanceledException)
+        catch (IOException)
         {
             // Whether ZooKeeper is there is told by those who need it.
         }
@@ -48,6 +45,6 @@ internal sealed partial class OldZooKeeperWarning(ApiOptions options, TimeProvid
             1,
             LogLevel.Warning,
             "ZooKeeper at {Server} is version {Version}. Before 3.9.4 it can lose what it acknowledged when servers fail, and two callers can then hold one lock. See docs/guarantees.md")]
-        internal static partial void CanLose(ILogger log, ServerName server, string version);
+        internal static partial void CanLose(ILogger log, ServerName server, Version version);
     }
 }

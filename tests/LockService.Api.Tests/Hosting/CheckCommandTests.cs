@@ -1,0 +1,89 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
+using LockService.Api.Hosting;
+using LockService.Testing;
+using LockService.ZooKeeper;
+using Xunit;
+
+namespace LockService.Api.Tests.Hosting;
+
+/// <summary>What an operator is told before a start.</summary>
+public sealed class CheckCommandTests : IDisposable
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-check-").FullName;
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [Fact]
+    public async Task ZooKeeper_is_judged_against_the_settings_also_through_TLS_and_is_not_changed()
+    {
+        using var authority = new CertificateAuthority();
+        using X509Certificate2 own = authority.IssueClient("service");
+        CertificateAuthority.WritePem(own, $"{_directory}/own.pem", $"{_directory}/own.key");
+        await File.WriteAllTextAsync($"{_directory}/ca.pem", authority.Certificate.ExportCertificatePem());
+        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions
+        {
+            Authority = authority, TickTimeMs = 10_000, Config = new Dictionary<string, string> { ["minSessionTimeout"] = "40000", ["maxSessionTimeout"] = "60000" },
+        });
+        await using var admin = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString) });
+        await admin.CreateAsync("/closed", acl: [new Acl(Permissions.Read, "world", "anyone")]);
+
+        Says(
+            await CheckAsync([], $"ZooKeeper={server.ConnectString}", "SessionTimeoutMs=30000", "ZooKeeperMegabytes=1024"),
+            0,
+            "warning .* session timeout of 40000 ms", "warning .* tick time of 10000 ms", "warning .* has a heap of", "warning .* open to the world", "warning .* single server",
+            ".* A write to ZooKeeper's disks takes");
+        Says(
+            await CheckAsync(
+                [], $"ZooKeeper=localhost:{server.SecurePort}", "SessionTimeoutMs=60000", "ZooKeeperTls=true", $"ZooKeeperAuthorityFile={_directory}/ca.pem",
+                $"ZooKeeperCertificateFile={_directory}/own.pem", $"ZooKeeperKeyFile={_directory}/own.key", "ZooKeeperDigestUser=locks", "ZooKeeperDigestPassword=secret"),
+            0,
+            "ok .* session timeout of 60000 ms", "ok .* tick time", "ok .* has a heap of", "ok .* closed to the world", @".* is version 3\.");
+        Says(await CheckAsync([], $"ZooKeeper={server.ConnectString}/closed", "SessionTimeoutMs=60000"), 1, "error .* may not create nodes below /closed");
+
+        Assert.Equal(["closed", "zookeeper"], (await admin.GetChildrenAsync("/"))!.Names.Order());
+    }
+
+    [Fact]
+    public async Task A_ZooKeeper_that_is_not_there_is_an_error() =>
+        Says(await CheckAsync([], $"ZooKeeper=127.0.0.1:{FreePort.Next()}", "StoreDeadlineMs=100"), 1, "error .* cannot be used", "warning .* does not answer");
+
+    [Fact]
+    public async Task Limits_of_the_process_that_are_too_low_are_risks_and_nothing_is_left_behind()
+    {
+        Says(
+            await CheckAsync(["DOTNET_GCHeapHardLimit=0x10000000", "prlimit", "--nofile=1000"], $"DataDirectory={_directory}/data"),
+            0,
+            "warning .* may open 1000 files", "warning .* heap of 256 MiB", ".* A write to the disk of .* takes");
+
+        Assert.Empty(Directory.GetFileSystemEntries(_directory));
+    }
+
+    [Fact]
+    public async Task All_that_would_prevent_the_start_is_told_at_once() => Says(
+        await CheckAsync(["ASPNETCORE_URLS=https://*:8443", $"Kestrel__Certificates__Default__Path={_directory}/none"], "Store=embedded", "Anonymous=true", "DataDirectory=/sys/lockservice"),
+        1,
+        "error .* certificate .* cannot be used", "error .* cannot write to /sys/lockservice", "warning .* may do everything");
+
+    [Theory]
+    [InlineData(2, "ok ")]
+    [InlineData(30, "warning ")]
+    public async Task A_slow_disk_is_a_risk(int milliseconds, string verdict)
+    {
+        var clock = new ManualClock();
+        using var output = new StringWriter();
+
+        await new CheckReport(output, clock).MeasureAsync("a disk", () => Task.Run(() => clock.Advance(TimeSpan.FromMilliseconds(milliseconds))));
+
+        Assert.Matches($"^{verdict}.* takes {milliseconds}.0 ms", output.ToString());
+    }
+
+    private static Task<ServiceCommand> CheckAsync(string[] environment, params string[] settings) =>
+        ServiceCommand.RunAsync(environment, ["check", "--LockService:StoreDeadlineMs=20000", .. settings.Select(one => $"--LockService:{one}")]);
+
+    private static void Says(ServiceCommand check, int exitCode, params string[] lines)
+    {
+        Assert.True(check.ExitCode == exitCode, check.Output + check.Errors);
+        Assert.All(lines, line => Assert.True(Regex.IsMatch(check.Output, $"^{line}", RegexOptions.Multiline), check.Output));
+    }
+}
