@@ -22,6 +22,9 @@ internal sealed partial class SettingsReader
     private readonly SettingNames _names;
     private readonly List<string> _mistakes = [];
 
+    /// <summary>Null unless the settings are being described.</summary>
+    private List<SettingRule>? _rules;
+
     private SettingsReader(IConfiguration configuration)
     {
         _section = configuration.GetSection(ApiOptions.Section);
@@ -46,12 +49,12 @@ internal sealed partial class SettingsReader
         return reader._mistakes.Count == 0 ? options : throw new StartupException(reader._mistakes);
     }
 
-    /// <summary>The names of all settings: those that it asks for.</summary>
-    internal static IReadOnlySet<string> ReadNames()
+    /// <summary>All settings: those that it asks for. The page of settings is made of this.</summary>
+    internal static IEnumerable<SettingRule> Describe()
     {
-        var reader = new SettingsReader(new ConfigurationManager());
+        var reader = new SettingsReader(new ConfigurationManager()) { _rules = [] };
         reader.ReadOptions(open: null);
-        return reader._names.Known;
+        return reader._names.Known.Select(name => reader._rules.Find(rule => rule.Name == name) ?? new SettingRule(name, null, null));
     }
 
     /// <returns>One that other machines can reach; null if there is none.</returns>
@@ -109,9 +112,10 @@ internal sealed partial class SettingsReader
     {
         var store = new StoreSettings(Text, AddMistake);
         var defaults = new NodeOptions();
+        string directory = Text("DataDirectory") ?? "lockservice-data";
         var node = new NodeOptions
         {
-            Directory = store.IsInMemory ? null : Path.GetFullPath(Text("DataDirectory") ?? "lockservice-data"),
+            Directory = store.IsInMemory ? null : Path.GetFullPath(directory),
             Port = ReadOptional("EmbeddedPort", 1, 65_535),
             SuperDigest = ReadDigest("EmbeddedSuperDigest"),
             MaxBytes = ReadInteger("EmbeddedMaxMegabytes", defaults.MaxBytes >> 20, 1, 16_384) << 20,
@@ -215,10 +219,15 @@ internal sealed partial class SettingsReader
     private TimeSpan ReadMilliseconds(string key, TimeSpan fallback, long min, long max) =>
         TimeSpan.FromMilliseconds(ReadInteger(key, (long)fallback.TotalMilliseconds, min, max));
 
-    private int? ReadOptional(string key, int min, int max) => Text(key) is null ? null : (int)ReadInteger(key, min, min, max);
+    private int? ReadOptional(string key, int min, int max)
+    {
+        _rules?.Add(new SettingRule(key, null, $"{min} to {max}"));
+        return Text(key) is null ? null : (int)ReadInteger(key, min, min, max);
+    }
 
     private long ReadInteger(string key, long fallback, long min, long max)
     {
+        _rules?.Add(new SettingRule(key, $"{fallback}", $"{min} to {max}"));
         if (Text(key) is not { } text)
         {
             return fallback;
@@ -235,6 +244,7 @@ internal sealed partial class SettingsReader
 
     private bool IsOn(string key)
     {
+        _rules?.Add(new SettingRule(key, "false", "true, false"));
         if (Text(key) is not { } text)
         {
             return false;
@@ -263,3 +273,6 @@ internal sealed partial class SettingsReader
     [GeneratedRegex(@"^(locks|elections|semaphores|groups|once|queues)/[^*]+\*?\z")]
     private static partial Regex MetricNameForm();
 }
+
+/// <summary>A setting, with its default and its range if it is a number or a switch.</summary>
+internal sealed record SettingRule(string Name, string? Default, string? Range);

@@ -7,19 +7,9 @@ using Xunit;
 
 namespace LockService.Api.Tests.Hosting;
 
-/// <summary>The page of settings and the files for deployment name the settings that the service has.</summary>
+/// <summary>The files for deployment name the settings that the service has.</summary>
 public sealed partial class SettingNamesTests
 {
-    [Fact]
-    public void The_page_has_every_setting_and_no_other()
-    {
-        string page = File.ReadAllText(Repository.File("docs/configuration.md"));
-
-        IEnumerable<string> named = FirstCell().Matches(page).SelectMany(cell => Name().Matches(cell.Value)).Select(name => name.Groups[1].Value);
-
-        Assert.Equal(SettingsReader.ReadNames().Order(StringComparer.Ordinal), named.Order(StringComparer.Ordinal));
-    }
-
     [Theory]
     [InlineData("deploy/compose.yaml")]
     [InlineData("deploy/lockservice.service")]
@@ -54,14 +44,8 @@ public sealed partial class SettingNamesTests
         Assert.Equal(0, kustomize.ExitCode);
     }
 
-    [GeneratedRegex(@"^\| `[^|]*\|", RegexOptions.Multiline)]
-    private static partial Regex FirstCell();
-
     [GeneratedRegex(@"^  - (\S+\.yaml)$", RegexOptions.Multiline)]
     private static partial Regex Resource();
-
-    [GeneratedRegex("`([A-Z]\\w+)`")]
-    private static partial Regex Name();
 
     /// <summary>Not those in comments, which begin lines here.</summary>
     [GeneratedRegex(@"^[^#\n]*\bLockService__(\w+)(?:=|: )""?([^""\s]+)", RegexOptions.Multiline)]
