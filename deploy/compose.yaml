@@ -29,7 +29,7 @@ x-zookeeper-environment: &zookeeper-environment
   ZOO_AUTOPURGE_SNAPRETAINCOUNT: 3
   ZOO_AUTOPURGE_PURGEINTERVAL: 1
   ZOO_ADMINSERVER_ENABLED: "false"
-  ZOO_4LW_COMMANDS_WHITELIST: srvr,ruok
+  ZOO_4LW_COMMANDS_WHITELIST: srvr,ruok,conf,envi
   # Sessions may be as short and as long as the service can ask for.
   ZOO_CFG_EXTRA: minSessionTimeout=1000 maxSessionTimeout=60000
   # The service must know if this is changed: LockService:ZooKeeperMegabytes.

@@ -100,8 +100,19 @@ completions() {
     && "$program" completion powershell > "$packages/completions/lockctl.ps1"
 }
 
-# debian ARCHITECTURE PLATFORM
-debian() {
+# debian_packages PROGRAM
+debian_packages() {
+  local platform
+  for platform in "${platforms[@]}"; do
+    case $platform in
+      linux-x64) attempt "Debian package of $1 for amd64" "debian_$1" amd64 "$platform" ;;
+      linux-arm64) attempt "Debian package of $1 for arm64" "debian_$1" arm64 "$platform" ;;
+    esac
+  done
+}
+
+# debian_lockctl ARCHITECTURE PLATFORM
+debian_lockctl() {
   local root=$work/debian-$1
   install -D -m 755 "$packages/lockctl-$2" "$root/usr/bin/lockctl" \
     && install -D -m 644 "$packages/completions/lockctl.bash" "$root/usr/share/bash-completion/completions/lockctl" \
@@ -121,6 +132,32 @@ Recommends: libssl3 | libssl3t64 | libssl1.1, ca-certificates
 Description: command line of LockService
  Runs commands under locks that many machines share, and shows and mends what the
  service holds.
+END
+}
+
+# debian_lockservice ARCHITECTURE PLATFORM: with .NET, which Debian does not have. The settings are root's alone: they may have passwords.
+debian_lockservice() {
+  local root=$work/debian-service-$1
+  dotnet publish "$repository/src/LockService.Api" --configuration Release --runtime "$2" --output "$root/usr/lib/lockservice" --nologo --verbosity quiet -nodeReuse:false \
+    --self-contained -p:PublishReadyToRun=true -p:OneAssembly=true "-p:ArtifactsPath=$repository/artifacts/one" \
+    && mkdir "$root/usr/bin" && ln -s ../lib/lockservice/LockService.Api "$root/usr/bin/lockservice" && chmod -R go=rX "$root" \
+    && install -D -m 644 -t "$root/usr/lib/systemd/system" "$repository/deploy/lockservice.service" \
+    && install -D -m 600 -t "$root/etc/lockservice" "$repository/deploy/debian/environment" \
+    && install -D -m 644 "$repository/LICENSE" "$root/usr/share/doc/lockservice/copyright" \
+    && install -D -m 755 -t "$root/DEBIAN" "$repository"/deploy/debian/{postinst,prerm} \
+    && echo /etc/lockservice/environment > "$root/DEBIAN/conffiles" \
+    && cat > "$root/DEBIAN/control" << END && dpkg-deb --build --root-owner-group "$root" "$packages/lockservice_${version}_$1.deb"
+Package: lockservice
+Version: $version
+Architecture: $1
+Maintainer: LockService
+Section: net
+Priority: optional
+Depends: libc6 (>= 2.34), libgcc-s1, libstdc++6, libssl3 | libssl3t64, passwd, tzdata
+Recommends: ca-certificates, lockctl
+Description: locks, counters, queues and leader election over HTTP
+ The service, with a unit for systemd. It keeps its state itself, or in Apache
+ ZooKeeper.
 END
 }
 
@@ -165,18 +202,14 @@ for part in "$@"; do
         attempt "lockctl for $platform" lockctl "$platform"
       done
       attempt "completions" completions
-      for platform in "${platforms[@]}"; do
-        case $platform in
-          linux-x64) attempt "Debian package for amd64" debian amd64 "$platform" ;;
-          linux-arm64) attempt "Debian package for arm64" debian arm64 "$platform" ;;
-        esac
-      done
+      debian_packages lockctl
       cp "$repository/deploy/install.sh" "$packages"
       ;;
     lockservice)
       for platform in "${platforms[@]}"; do
         attempt "lockservice for $platform" lockservice "$platform"
       done
+      debian_packages lockservice
       ;;
     python) attempt "client for Python" python ;;
     typescript) attempt "client for TypeScript" typescript ;;

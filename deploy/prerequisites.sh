@@ -12,7 +12,9 @@
 #   require_promtool    Prometheus' judge of metrics and alerts; likewise.
 #   require_chromium    The browser that drives the console; likewise.
 #   require_peers       Redis and etcd, from which the tutorials move; likewise.
-#   fetch_consul        Consul, which Debian does not have, into a directory. Returns 1 if it cannot be had.
+#   require_deployment  What reads the files for deployment: HAProxy, systemd-analyze, OpenSSL, curl; likewise.
+#   require_containers  Podman, and what makes images without a registry; likewise.
+#   fetch_conda         Programs that Debian does not have, such as Consul and Helm, into a directory. Returns 1 if they cannot be had.
 #   fetch_zookeeper     The jars of Debian's next ZooKeeper, into a directory; nothing is installed. Returns 1 if they cannot be had.
 #
 # All return 1 after one line that says what to install, where they may not do it.
@@ -77,8 +79,20 @@ require_peers() {
   require_package Redis redis-server has_redis && require_package etcd etcd-server has_etcd && require_package etcdctl etcd-client has_etcdctl
 }
 
-fetch_consul() {
-  [[ -x $1/bin/consul ]] || { command -v micromamba > /dev/null && micromamba create --yes --quiet --prefix "$1" --channel conda-forge consul=1.7.3 > /dev/null 2>&1; }
+require_deployment() {
+  require_file /usr/sbin/haproxy haproxy && require_file /usr/bin/systemd-analyze systemd && require_file /usr/bin/openssl openssl && require_file /usr/bin/curl curl
+}
+
+require_containers() {
+  require_file /usr/sbin/runc runc && require_file /usr/sbin/iptables iptables && require_file /usr/lib/podman/netavark netavark \
+    && require_file /usr/lib/podman/aardvark-dns aardvark-dns && require_file /usr/bin/podman podman && require_file /usr/bin/mmdebstrap mmdebstrap
+}
+
+# fetch_conda DIRECTORY PROGRAM PACKAGE...: from conda-forge, unless the program is there.
+fetch_conda() {
+  [[ -x $1/bin/$2 ]] || { command -v micromamba > /dev/null && micromamba create --yes --quiet --prefix "$1" --channel conda-forge "${@:3}" > /dev/null 2>&1; } && return
+  echo "Missing: ${*:3}. micromamba gets that from conda-forge, if it is on the PATH." >&2
+  return 1
 }
 
 # fetch_zookeeper DIRECTORY: Debian 12 has ZooKeeper 3.8.0, which can lose acknowledged transactions when its servers die soon after they have
@@ -132,6 +146,16 @@ require_package() {
     echo "$advice" >&2
     return 1
   fi
+}
+
+# require_file FILE PACKAGE
+require_file() {
+  local file=$1
+  require_package "$file" "$2" has_file
+}
+
+has_file() {
+  [[ -e $file ]]
 }
 
 has_zookeeper() {

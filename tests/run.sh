@@ -3,6 +3,7 @@
 #
 #   tests/run.sh [--long]        ...        N passed, N failed, N skipped
 #   tests/run.sh --faults [--minutes N] [--seed S] [--controls]
+#   tests/run.sh --deploy
 #   tests/run.sh --simulate [--operations N] [--first S] [--controls] | --simulate --seed S
 #
 # It fails if a test fails, the build fails, a test project hangs or crashes (counted as one failed test), no test ran at all, or,
@@ -11,6 +12,9 @@
 #
 # With --faults only the fault suite runs, for N minutes (20 unless said otherwise) on each kind of store, with the choices of seed S (a new one unless given), and
 # prints its report; with --controls it then runs on services from which a guard was removed, and must find that.
+#
+# With --deploy only the tests of what operators install run, and also those that other runs leave out: the image, Compose, a Kubernetes API server, the
+# Debian package, ten rolling updates. It needs root and micromamba. The update begins at the newest tag v*, or at the revision in LOCKSERVICE_PREVIOUS.
 #
 # With --simulate only the simulation runs, for N operations of its clients (1,000,000 unless said otherwise), from seed S on (a new one unless
 # given); each history counts as a test. With --controls it then plays with services from which a guard was removed, and must find that. With --seed
@@ -37,11 +41,13 @@ broken=
 running=
 
 usage() {
-  echo "Usage: tests/run.sh [--long] | --faults [--minutes N] [--seed S] [--controls] | --simulate [--operations N] [--first S] [--controls] | --simulate --seed S" >&2
+  echo "Usage: tests/run.sh [--long] | --deploy | --faults [--minutes N] [--seed S] [--controls] | --simulate [--operations N] [--first S] [--controls] | --simulate --seed S" >&2
   exit 2
 }
 
 faults=
+deploy=
+filter='Category!=Deploy'
 simulate=
 simulation=()
 minutes=20
@@ -49,6 +55,7 @@ while [[ $# -gt 0 ]]; do
   case $1 in
     --long) export LOCKSERVICE_LONG=1 ;;
     --faults) faults=1 ;;
+    --deploy) deploy=1 ;;
     --simulate) simulate=1 ;;
     --operations | --first)
       [[ -n $simulate && ${2:-} =~ ^[0-9]+$ ]] || usage
@@ -74,7 +81,7 @@ if [[ -n $faults ]]; then
   hang_limit=$((minutes + 45))m
 fi
 
-if [[ ${LOCKSERVICE_LONG:-} == 1 ]]; then
+if [[ ${LOCKSERVICE_LONG:-} == 1 || -n $deploy ]]; then
   deadline=$((SECONDS + 12 * 3600))
   project_limit=$((6 * 3600))
   hang_limit=2h
@@ -140,8 +147,10 @@ skipped_tests() {
 # test_project NAME: runs the tests of a project. What they print is in NAME.log, and how they ended in NAME.status.
 test_project() {
   trap '[[ -z $running ]] || kill -TERM "$running" 2> /dev/null; exit 1' INT TERM HUP
-  [[ $1 != LockService.FaultTests || -z $jars ]] || export LOCKSERVICE_ZOOKEEPER_JARS=$jars
-  until_deadline "$project_limit" dotnet test "$repository/artifacts/bin/$1/release/$1.dll" \
+  [[ $1 != LockService.FaultTests && -z $deploy || -z $jars ]] || export LOCKSERVICE_ZOOKEEPER_JARS=$jars
+  local only=()
+  [[ $1 != LockService.Deploy.Tests || -z $filter ]] || only=(--filter "$filter")
+  until_deadline "$project_limit" dotnet test "$repository/artifacts/bin/$1/release/$1.dll" "${only[@]}" \
     --logger "trx;LogFileName=$1.trx" --logger "console;verbosity=minimal" --results-directory "$results" \
     --blame-hang-timeout "$hang_limit" --blame-hang-dump-type mini > "$results/$1.log" 2>&1
   echo $? > "$results/$1.status"
@@ -220,7 +229,13 @@ jars=${LOCKSERVICE_ZOOKEEPER_JARS:-$repository/artifacts/zookeeper}
 # Gets what the tests need beside the SDK.
 prepare() {
   require_zookeeper && require_kazoo && require_curator && require_strace && require_libfaketime && require_node && require_python && require_go && require_promtool && require_chromium && require_peers || return 1
-  fetch_consul "$repository/artifacts/consul" || true
+  require_deployment || return 1
+  fetch_conda "$repository/artifacts/consul" consul consul=1.7.3 || true
+  fetch_conda "$repository/artifacts/helm" helm kubernetes-helm || true
+  if [[ -n $deploy ]]; then
+    require_containers && fetch_conda "$repository/artifacts/deploy-tools" kubectl \
+      kubernetes-client kubernetes-server etcd docker-compose syft "$(< "$repository/deploy/site/requirements.txt")" || return 1
+  fi
   [[ -n ${LOCKSERVICE_ZOOKEEPER_JARS:-} ]] || fetch_zookeeper "$jars" || true
 }
 
@@ -261,8 +276,21 @@ if [[ -z $jars ]]; then
   echo "The fault suite runs on this machine's ZooKeeper: no newer one could be had. Before 3.9.4 it may lose what it acknowledged, which the suite will find."
 fi
 
+if [[ -z $faults && ${CI:-} != true && ! -x $repository/artifacts/helm/bin/helm ]] && ! command -v helm > /dev/null; then
+  echo "The test of the Helm chart is left out: Helm could not be had."
+  filter+='&FullyQualifiedName!~Helm'
+fi
+
 if [[ -n $faults ]]; then
   run_projects LockService.FaultTests
+elif [[ -n $deploy ]]; then
+  filter=
+  export LOCKSERVICE_PREVIOUS=${LOCKSERVICE_PREVIOUS:-$(git -C "$repository" tag --list 'v*' --no-contains HEAD --sort=-version:refname | head -n 1)}
+  if [[ -z $LOCKSERVICE_PREVIOUS ]]; then
+    echo "The update from the previous release is left out: there is no tag v* before this commit, and LOCKSERVICE_PREVIOUS is not set."
+    filter='FullyQualifiedName!~previous_release'
+  fi
+  run_projects LockService.Deploy.Tests
 else
   # The longest ones first, so that both processors have work to the end. A project that is not named here comes last.
   projects=(Api.Tests Recipes.Tests FaultTests ZooKeeper.Tests Client.Tests Clients.Tests Console.Tests Node.Tests)
@@ -273,6 +301,6 @@ else
   run_projects "${projects[@]/#/LockService.}"
 fi
 
-for report in "$results"/lockctl.txt "$results"/faults.txt "$results"/faults-embedded.txt "$results"/kills.txt "$results"/controls.txt; do
+for report in "$results"/{lockctl,faults,faults-embedded,kills,controls,deploy}.txt; do
   [[ ! -e $report ]] || cat "$report"
 done

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using LockService.Api.Hosting;
 using LockService.Testing;
@@ -13,7 +12,6 @@ public sealed partial class SettingNamesTests
     [Theory]
     [InlineData("deploy/compose.yaml")]
     [InlineData("deploy/lockservice.service")]
-    [InlineData("deploy/kubernetes/kustomization.yaml")]
     [InlineData("Dockerfile")]
     public void Files_for_deployment_name_the_store_and_use_settings_that_the_service_accepts(string path)
     {
@@ -29,23 +27,6 @@ public sealed partial class SettingNamesTests
 
         SettingsReader.Read(new ConfigurationBuilder().AddInMemoryCollection(settings).Build());
     }
-
-    /// <summary>Where there is <c>kubectl</c>, it says whether they do.</summary>
-    [Fact]
-    public async Task The_files_for_Kubernetes_fit_together()
-    {
-        string directory = Repository.File("deploy/kubernetes");
-        string[] resources = [.. Resource().Matches(File.ReadAllText(Path.Combine(directory, "kustomization.yaml"))).Select(match => match.Groups[1].Value)];
-        Assert.Equal(Directory.GetFiles(directory).Select(Path.GetFileName).Order(), resources.Append("kustomization.yaml").Order());
-
-        using Process kustomize = Process.Start(new ProcessStartInfo("sh", ["-c", "! command -v kubectl > /dev/null || kubectl kustomize $0", directory]) { RedirectStandardOutput = true })!;
-        await kustomize.StandardOutput.ReadToEndAsync();
-        await kustomize.WaitForExitAsync();
-        Assert.Equal(0, kustomize.ExitCode);
-    }
-
-    [GeneratedRegex(@"^  - (\S+\.yaml)$", RegexOptions.Multiline)]
-    private static partial Regex Resource();
 
     /// <summary>Not those in comments, which begin lines here.</summary>
     [GeneratedRegex(@"^[^#\n]*\bLockService__(\w+)(?:=|: )""?([^""\s]+)", RegexOptions.Multiline)]

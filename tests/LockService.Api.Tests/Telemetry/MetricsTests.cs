@@ -9,7 +9,7 @@ namespace LockService.Api.Tests.Telemetry;
 [Collection(SharedMeasuredService.Name)]
 public sealed partial class MetricsTests(MeasuredService service)
 {
-    private static readonly string s_alerts = Repository.File("deploy/alerts.yaml");
+    private static readonly string s_alerts = Repository.File("deploy/helm/alerts.yaml");
 
     private static IEnumerable<string> Dashboards => Directory.EnumerateFiles(Repository.File("deploy/dashboards"), "*.json");
 
@@ -38,9 +38,6 @@ public sealed partial class MetricsTests(MeasuredService service)
     {
         await Promtool.CheckAsync("", "check", "rules", s_alerts);
         await Promtool.CheckAsync("", "test", "rules", Repository.File("tests/LockService.Api.Tests/Telemetry/alerts.test.yaml"));
-        Assert.Equal(Count("- alert:"), Count("action:"));
-
-        int Count(string text) => File.ReadLines(s_alerts).Count(line => line.Contains(text, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -1,5 +1,5 @@
 # Run by promtool: what the most important alerts say of metrics that are written down here.
-rule_files: [../../../deploy/alerts.yaml]
+rule_files: [../../../deploy/helm/alerts.yaml]
 evaluation_interval: 1m
 
 tests:
@@ -22,9 +22,7 @@ tests:
           - exp_labels: { instance: a, severity: critical }
             exp_annotations:
               summary: a has no connection to ZooKeeper, and answers 503.
-              action: >-
-                If all instances say so, ZooKeeper has no quorum: start its servers, or make room on their disks. If only one does, look at its network and at
-                `GET /v1/status`. No lease is lost: all of them begin anew when ZooKeeper is back.
+              runbook_url: docs/troubleshooting.md#lockservicewithoutzookeeper
 
   - name: holders of locks that die, and leaders that do not
     interval: 1m

@@ -1,21 +1,27 @@
+{{- if not .Values.settings.ZooKeeper }}
+{{- $name := printf "%s-zookeeper" .Release.Name }}
+{{- $heap := int .Values.zookeeper.heapMegabytes }}
 # Three ZooKeepers on different machines, each with a disk of its own. Any one of them may fail.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: zookeeper
-  labels: { app.kubernetes.io/name: zookeeper }
+  name: {{ $name }}
+  labels: {{ include "lockservice.zookeeperLabels" $ }}
 spec:
-  serviceName: zookeeper
+  serviceName: {{ $name }}
   replicas: 3
   # None of them serves alone, so none waits for the one before it.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: { app.kubernetes.io/name: zookeeper }
+    matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
   template:
     metadata:
-      labels: { app.kubernetes.io/name: zookeeper }
+      labels: {{ include "lockservice.zookeeperLabels" $ }}
     spec:
       automountServiceAccountToken: false
+      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      nodeSelector: {{ toJson .Values.zookeeper.nodeSelector }}
+      tolerations: {{ toJson .Values.zookeeper.tolerations }}
       terminationGracePeriodSeconds: 20
       # A machine that fails can take a part of the cluster's DNS along. Those that are left ask again after 1 s instead of 5 s, and elect a leader.
       dnsConfig:
@@ -33,19 +39,32 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: { app.kubernetes.io/name: zookeeper }
+                matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
       containers:
         - name: zookeeper
-          # Older ones than 3.9.4 can lose what they acknowledged: docs/guarantees.md.
-          image: zookeeper:3.9.4
-          # The server's number is that of the pod, from 1.
-          command: ["bash", "-c", "export ZOO_MY_ID=$((${HOSTNAME##*-} + 1)); exec /docker-entrypoint.sh zkServer.sh start-foreground"]
+          image: {{ quote .Values.zookeeper.image }}
+          command:
+            - bash
+            - -c
+            - |
+              # Java remembers that a name was unknown, so each server waits for all three. Not for ever: two must serve without the third.
+              for pod in 0 1 2; do
+                until getent hosts "{{ $name }}-$pod.{{ $name }}" || ((SECONDS > 60)); do sleep 1; done
+              done
+              export ZOO_MY_ID=$((${HOSTNAME##*-} + 1))
+              exec /docker-entrypoint.sh zkServer.sh start-foreground
           env:
             - name: ZOO_SERVERS
               value: >-
-                server.1=zookeeper-0.zookeeper:2888:3888;2181
-                server.2=zookeeper-1.zookeeper:2888:3888;2181
-                server.3=zookeeper-2.zookeeper:2888:3888;2181
+                server.1={{ $name }}-0.{{ $name }}:2888:3888;2181
+                server.2={{ $name }}-1.{{ $name }}:2888:3888;2181
+                server.3={{ $name }}-2.{{ $name }}:2888:3888;2181
             # One server of three, alone, must not serve.
             - { name: ZOO_STANDALONE_ENABLED, value: "false" }
             - { name: ZOO_TICK_TIME, value: "2000" }
@@ -55,11 +74,10 @@ spec:
             - { name: ZOO_AUTOPURGE_SNAPRETAINCOUNT, value: "3" }
             - { name: ZOO_AUTOPURGE_PURGEINTERVAL, value: "1" }
             - { name: ZOO_ADMINSERVER_ENABLED, value: "false" }
-            - { name: ZOO_4LW_COMMANDS_WHITELIST, value: "srvr,ruok" }
+            - { name: ZOO_4LW_COMMANDS_WHITELIST, value: "srvr,ruok,conf,envi" }
             # Sessions may be as short and as long as the service can ask for. A pod can start before its own name is known.
             - { name: ZOO_CFG_EXTRA, value: "minSessionTimeout=1000 maxSessionTimeout=60000 quorumListenOnAllIPs=true" }
-            # The service must know if this is changed: LockService__ZooKeeperMegabytes.
-            - { name: JVMFLAGS, value: "-Xmx512m -Dzookeeper.extendedTypesEnabled=true" }
+            - { name: JVMFLAGS, value: "-Xmx{{ $heap }}m -Dzookeeper.extendedTypesEnabled=true" }
           ports:
             - { name: client, containerPort: 2181 }
             - { name: quorum, containerPort: 2888 }
@@ -71,8 +89,8 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
           resources:
-            requests: { cpu: 250m, memory: 768Mi }
-            limits: { memory: 1Gi }
+            requests: { cpu: 250m, memory: {{ div (mul $heap 3) 2 }}Mi }
+            limits: { memory: {{ mul $heap 2 }}Mi }
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
@@ -84,20 +102,23 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
+        {{- with .Values.zookeeper.storageClassName }}
+        storageClassName: {{ quote . }}
+        {{- end }}
         resources:
           requests:
-            storage: 20Gi
+            storage: {{ .Values.zookeeper.storage }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: zookeeper
-  labels: { app.kubernetes.io/name: zookeeper }
+  name: {{ $name }}
+  labels: {{ include "lockservice.zookeeperLabels" $ }}
 spec:
   clusterIP: None
   # They must find each other before they can serve.
   publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: zookeeper }
+  selector: {{ include "lockservice.zookeeperLabels" $ }}
   ports:
     - { name: client, port: 2181 }
     - { name: quorum, port: 2888 }
@@ -106,27 +127,28 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: zookeeper
+  name: {{ $name }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: { app.kubernetes.io/name: zookeeper }
+    matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
 ---
 # Whoever reaches ZooKeeper can do everything without the service: only its instances and the servers themselves may.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: zookeeper
+  name: {{ $name }}
 spec:
   podSelector:
-    matchLabels: { app.kubernetes.io/name: zookeeper }
+    matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
   policyTypes: [Ingress]
   ingress:
     - from:
         - podSelector:
-            matchLabels: { app.kubernetes.io/name: lockservice }
+            matchLabels: {{ include "lockservice.labels" $ }}
       ports:
         - { port: client }
     - from:
         - podSelector:
-            matchLabels: { app.kubernetes.io/name: zookeeper }
+            matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
+{{- end }}

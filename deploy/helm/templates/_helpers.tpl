@@ -1,0 +1,29 @@
+{{- define "lockservice.labels" -}}
+{ app.kubernetes.io/name: lockservice, app.kubernetes.io/instance: {{ quote .Release.Name }} }
+{{- end }}
+
+{{- define "lockservice.zookeeperLabels" -}}
+{ app.kubernetes.io/name: zookeeper, app.kubernetes.io/instance: {{ quote .Release.Name }} }
+{{- end }}
+
+{{- define "lockservice.scheme" -}}
+{{ if .Values.secrets.tls }}https{{ else }}http{{ end }}
+{{- end }}
+
+{{/* The settings that follow from other values. Those in .Values.settings win. */}}
+{{- define "lockservice.settings" -}}
+{{- $name := .Release.Name -}}
+Store: zookeeper
+{{- if not .Values.settings.ZooKeeper }}
+ZooKeeper: {{ range until 3 }}{{ if . }},{{ end }}{{ $name }}-zookeeper-{{ . }}.{{ $name }}-zookeeper:2181{{ end }}
+ZooKeeperMegabytes: {{ .Values.zookeeper.heapMegabytes }}
+{{- end }}
+{{- if .Values.secrets.principals }}
+KeyFile: /secrets/principals/principals.json
+{{- else if .Values.settings.Anonymous }}
+{{- $host := printf "%s.%s" $name .Release.Namespace }}
+AllowedHosts: {{ $name }},{{ $host }},{{ $host }}.svc,{{ $host }}.svc.cluster.local
+{{- else if not (or .Values.settings.TokenAuthority .Values.settings.TokenKeyFile) }}
+{{- fail "Say who may call: set secrets.principals, or settings.TokenAuthority, or settings.Anonymous=true for everybody who reaches the service." }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,24 @@
+{{- if .Values.serviceMonitor.enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{ toJson .Values.serviceMonitor.labels }}
+spec:
+  # The alerts ask for the job "lockservice".
+  jobLabel: app.kubernetes.io/name
+  selector:
+    matchLabels: {{ include "lockservice.labels" . }}
+  endpoints:
+    - {{ merge (dict "port" "api" "scheme" (include "lockservice.scheme" .)) .Values.serviceMonitor.endpoint | toJson }}
+{{- end }}
+{{- if .Values.prometheusRule.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{ toJson .Values.prometheusRule.labels }}
+spec:
+  {{- .Files.Get "alerts.yaml" | replace "docs/troubleshooting.md" .Values.prometheusRule.runbookUrl | nindent 2 }}
+{{- end }}

@@ -1,0 +1,141 @@
+using System.Text.Json.Nodes;
+using LockService.Testing;
+using LockService.Testing.Histories;
+using Xunit;
+
+namespace LockService.Deploy.Tests;
+
+/// <summary>One fault after another happens to an instance with small limits, while Prometheus watches.</summary>
+public sealed class AlertTests : IAsyncLifetime
+{
+    private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(3);
+
+    private readonly NodeServer _store = new();
+    private readonly List<string> _fired = [];
+    private Link _network = null!;
+    private ServiceProcess _service = null!;
+    private ServiceCaller _caller = null!;
+    private Prometheus _prometheus = null!;
+
+    public async Task InitializeAsync()
+    {
+        _network = new Link(_store.Port);
+        string[] settings = ["ZooKeeperMegabytes=1", "MaxWaiters=1", "SweepIntervalMs=1000", "SessionTimeoutMs=60000"];
+        _service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{_network.Port}", [.. settings.Select(one => $"--LockService:{one}")]);
+        _caller = new ServiceCaller([_service.Http]);
+        await _service.ReadyAsync();
+        _prometheus = new Prometheus(_service.Address);
+        await UntilAsync("Prometheus has scraped the instance", async () => _prometheus.IsReady && await _prometheus.FindsAsync("up == 1"));
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _prometheus.DisposeAsync();
+        await _service.DisposeAsync();
+        _network.Dispose();
+        await _store.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Each_alert_fires_at_its_fault_and_links_to_its_entry_and_each_panel_finds_its_series()
+    {
+        // A slow machine is this fault too, so the alert may be there before.
+        _network.Delay(TimeSpan.FromMilliseconds(350));
+        await FiresAsync("ZooKeeperSlow", () => PostAsync("counters/slow/increment", new { }));
+        _network.Heal();
+
+        await MisuseAsync();
+        await FillAsync();
+
+        await QuietAsync("LockServiceWithoutZooKeeper");
+        _network.Refuse();
+        _network.Cut();
+        await FiresAsync("LockServiceWithoutZooKeeper");
+        await FiresAsync("LockServiceFails", () => TenTimesAsync(() => PostAsync("counters/slow/increment", new { })));
+
+        await QuietAsync("LockServiceDown");
+        await _service.KillAsync();
+        await FiresAsync("LockServiceDown");
+
+        Assert.Equal((await _prometheus.RulesAsync()).Select(rule => (string)rule!["name"]!).Order(), _fired.Order());
+        foreach (string query in PanelQueries())
+        {
+            Assert.True(await _prometheus.FindsAsync($"count_over_time(({query})[30m:1s])"), $"This panel was empty all the time: {query}");
+        }
+    }
+
+    private async Task MisuseAsync()
+    {
+        await CauseAsync("LeasesExpire", () => PostAsync("locks/forgotten/acquire", new { ttlMs = 1000 }));
+        await CauseAsync("StaleTokens", async () =>
+        {
+            await PostAsync("fences/archive/pass", new { fencingToken = 2 });
+            await PostAsync("fences/archive/pass", new { fencingToken = 1 });
+        });
+        await CauseAsync("WaitersRunOut", () => PostAsync("locks/wanted/acquire", new { ttlMs = 600_000, waitMs = 3000 }));
+
+        await QuietAsync("MessagesNotTaken");
+        await _caller.SettleAsync(0, "/v1/queues/jobs", new { maxDeliveries = 1 }, "settings", CancellationToken.None, HttpMethod.Put);
+        await _caller.SettleAsync(0, "/v1/queues/jobs/enqueue", new { body = 1 }, "first", CancellationToken.None);
+        await FiresAsync("MessagesNotTaken");
+        await CauseAsync("DeadLetters", async () =>
+        {
+            await PostAsync("queues/jobs/enqueue", new { body = 2 });
+            await PostAsync("queues/jobs/dequeue", new { max = 10, leaseMs = 1000, waitMs = 1000 });
+        });
+    }
+
+    private async Task FillAsync()
+    {
+        await QuietAsync("StoreFillsUp");
+        await CauseAsync("NamesRunOut", () => TenTimesAsync(() => PostAsync($"counters/{Guid.NewGuid()}/increment", new { })));
+        await FiresAsync("StoreFillsUp", () => TenTimesAsync(() => PostAsync("queues/jobs/enqueue", new { body = new string('x', 500) })));
+    }
+
+    private async Task CauseAsync(string alert, Func<Task> fault)
+    {
+        await QuietAsync(alert);
+        await FiresAsync(alert, fault);
+    }
+
+    private Task QuietAsync(string alert) => UntilAsync($"{alert} does not fire without its fault", async () => await FiringAsync(alert) is null);
+
+    /// <summary>Repeats the fault until the alert fires.</summary>
+    private async Task FiresAsync(string alert, Func<Task>? fault = null)
+    {
+        JsonNode? annotations = null;
+        await UntilAsync($"{alert} fires", async () =>
+        {
+            await (fault?.Invoke() ?? Task.CompletedTask);
+            return (annotations = await FiringAsync(alert)) is not null;
+        });
+
+        Assert.DoesNotMatch("<error|<no value>|^ |  ", (string)annotations!["summary"]!);
+        Assert.Equal($"docs/troubleshooting.md#{alert.ToLowerInvariant()}", (string?)annotations["runbook_url"]);
+        Assert.Contains($"### {alert}", await File.ReadAllLinesAsync(Repository.File("docs/troubleshooting.md")));
+        _fired.Add(alert);
+    }
+
+    private async Task<JsonNode?> FiringAsync(string alert) =>
+        (await _prometheus.RulesAsync()).Single(rule => (string?)rule!["name"] == alert)!["alerts"]!.AsArray().FirstOrDefault()?["annotations"];
+
+    private Task<Reply?> PostAsync(string path, object body) => _caller.PostAsync(0, $"/v1/{path}", body);
+
+    private static Task TenTimesAsync(Func<Task> call) => Task.WhenAll(Enumerable.Range(0, 10).Select(_ => call()));
+
+    /// <summary>Looks seldom: nothing changes between two evaluations.</summary>
+    private static Task UntilAsync(string reason, Func<Task<bool>> condition) => Eventually.TrueAsync(
+        reason,
+        async () =>
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(250), TimeProvider.System);
+            return await condition();
+        },
+        s_deadline);
+
+    private static IEnumerable<string> PanelQueries() =>
+        from dashboard in Directory.GetFiles(Repository.File("deploy/dashboards"))
+        from panel in JsonNode.Parse(File.ReadAllText(dashboard))!["panels"]!.AsArray()
+        from target in panel!["targets"] as JsonArray ?? []
+        select ((string)target!["expr"]!).Replace("$__rate_interval", "5m", StringComparison.Ordinal).Replace("$instance", ".*", StringComparison.Ordinal);
+}

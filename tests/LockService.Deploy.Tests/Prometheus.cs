@@ -1,0 +1,39 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using LockService.Testing;
+
+namespace LockService.Deploy.Tests;
+
+/// <summary>A Prometheus that scrapes one instance. It has the alerts as they are, but they fire without waiting for their <c>for</c>.</summary>
+internal sealed class Prometheus : IAsyncDisposable
+{
+    private const string Script =
+        """
+        sed '/^ *for: /d' "$repository/deploy/helm/alerts.yaml" > alerts.yaml
+        cat > prometheus.yaml << END
+        global: { scrape_interval: 2s, evaluation_interval: 500ms }
+        rule_files: [alerts.yaml]
+        scrape_configs: [{ job_name: lockservice, static_configs: [{ targets: ["$2"] }] }]
+        END
+        prometheus --config.file prometheus.yaml --storage.tsdb.path data --web.listen-address "$1"
+        """;
+
+    private readonly HttpClient _http = new() { BaseAddress = new Uri($"http://127.0.0.1:{FreePort.Next()}") };
+    private readonly Shell _shell;
+
+    internal Prometheus(Uri instance) => _shell = new Shell(Script, _http.BaseAddress!.Authority, instance.Authority);
+
+    internal bool IsReady => _shell.Output.Any(line => line.Contains("Server is ready", StringComparison.Ordinal));
+
+    internal async Task<bool> FindsAsync(string query) => (await GetAsync($"query?query={Uri.EscapeDataString(query)}"))["result"]!.AsArray().Count > 0;
+
+    internal async Task<JsonArray> RulesAsync() => (await GetAsync("rules"))["groups"]![0]!["rules"]!.AsArray();
+
+    public ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        return _shell.DisposeAsync();
+    }
+
+    private async Task<JsonNode> GetAsync(string path) => (await _http.GetFromJsonAsync<JsonNode>($"/api/v1/{path}"))!["data"]!;
+}

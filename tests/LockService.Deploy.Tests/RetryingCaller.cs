@@ -1,0 +1,60 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Xunit;
+
+namespace LockService.Deploy.Tests;
+
+/// <summary>Retries as docs/errors.md says: under the same key, without an answer and after 503 and 504. Any other refusal fails the test.</summary>
+internal sealed class RetryingCaller(Uri address) : IDisposable
+{
+    private const int MaxAttempts = 30;
+
+    private readonly HttpClient _http = new() { BaseAddress = address, Timeout = TimeSpan.FromMinutes(11) };
+    private int _succeeded;
+
+    internal int Succeeded => _succeeded;
+
+    /// <summary>The attempts that had to be repeated.</summary>
+    internal ConcurrentQueue<string> Failures { get; } = new();
+
+    internal Task<JsonNode> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null);
+
+    internal Task<JsonNode> PostAsync(string path, object body) => SendAsync(HttpMethod.Post, path, body);
+
+    public void Dispose() => _http.Dispose();
+
+    private async Task<JsonNode> SendAsync(HttpMethod method, string path, object? body)
+    {
+        string key = $"{Guid.NewGuid()}";
+        for (int attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            using var request = new HttpRequestMessage(method, $"/v1/{path}") { Content = body is null ? null : JsonContent.Create(body), Headers = { { "Idempotency-Key", key } } };
+            TimeSpan? pause = null;
+            try
+            {
+                using HttpResponseMessage response = await _http.SendAsync(request);
+                string text = await response.Content.ReadAsStringAsync();
+                if (response.IsSuccessStatusCode)
+                {
+                    Interlocked.Increment(ref _succeeded);
+                    return JsonNode.Parse(text.Length > 0 ? text : "{}")!;
+                }
+
+                string failure = $"{path}: {(int)response.StatusCode} {text}";
+                Assert.True(response.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout, failure);
+                Failures.Enqueue(failure);
+                pause = response.Headers.RetryAfter?.Delta;
+            }
+            catch (HttpRequestException e)
+            {
+                Failures.Enqueue($"{path}: {e.Message}");
+            }
+
+            await Task.Delay(pause ?? TimeSpan.FromSeconds(1), TimeProvider.System);
+        }
+
+        throw new TimeoutException($"{MaxAttempts} attempts have failed. {Failures.Last()}");
+    }
+}

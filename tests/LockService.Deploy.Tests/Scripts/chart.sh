@@ -1,0 +1,18 @@
+chart=$repository/deploy/helm
+for values in "$scripts"/../Values/*.yaml; do
+  helm lint --strict --kube-version 1.30.0 "$chart" --values "$values"
+  helm template --kube-version 1.30.0 --namespace shop locks "$chart" --values "$values" > "$(basename "$values")"
+done
+refuses 'Say who may call' helm template --kube-version 1.30.0 locks "$chart"
+
+grep -F "image: \"lockservice:$version\"" anonymous.yaml
+grep 'AllowedHosts.*,locks.shop.svc,' anonymous.yaml
+[[ $(grep -c 'scheme: HTTPS' keys-and-tls.yaml) == 3 ]]
+[[ $(sed -n 's/^kind: //p' own-zookeeper.yaml | sort | xargs) == 'Deployment PodDisruptionBudget Service' ]]
+grep 'MaxConnections, value: "1000000"' large.yaml
+grep 'ZooKeeperMegabytes, value: "4096"' large.yaml
+grep 'Xmx4096m' large.yaml
+
+sed -n '/^  groups:/,/^---/s/^  //p' monitored.yaml > rules.yaml
+prints "$(grep -c -- '- alert:' "$chart/alerts.yaml") rules found" promtool check rules rules.yaml
+grep -F 'runbook_url: https://docs.example/troubleshooting/#deadletters' rules.yaml

@@ -1,0 +1,1 @@
+haproxy -c -f "$repository/deploy/haproxy.cfg"
