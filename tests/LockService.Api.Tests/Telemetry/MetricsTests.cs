@@ -21,11 +21,13 @@ public sealed partial class MetricsTests(MeasuredService service)
         string[] told = [.. NamesIn(await File.ReadAllTextAsync(Repository.File("docs/metrics.md"))).Distinct()];
         Assert.True(wanted.Length > 30, $"only {wanted.Length} names were found");
 
+        // The exporter repeats an answer for 300 ms, which may be that for the test before.
+        string[] late = ["lockservice_queues_ready", "lockservice_queues_wait_seconds", "lockservice_leases_hold_seconds"];
         string text = "";
-        await Eventually.TrueAsync("the messages of all queues were counted", async () =>
+        await Eventually.TrueAsync("the use and the messages of all queues were counted", async () =>
         {
             text = (await service.Caller.GetAsync("/metrics")).Expect(200).Body;
-            return text.Contains("lockservice_queues_ready", StringComparison.Ordinal);
+            return late.All(name => text.Contains(name, StringComparison.Ordinal));
         });
 
         Assert.Empty(wanted.Concat(told).Except(NamesIn(text)));
