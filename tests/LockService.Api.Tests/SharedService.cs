@@ -38,3 +38,10 @@ public sealed class SharedService : ICollectionFixture<ServiceFixture>
 {
     public const string Name = "service";
 }
+
+/// <summary>For tests that compare the whole store before and after. In the other service it changes by itself, when leases of earlier tests end.</summary>
+[CollectionDefinition(Name)]
+public sealed class QuietService : ICollectionFixture<ServiceFixture>
+{
+    public const string Name = "quiet service";
+}

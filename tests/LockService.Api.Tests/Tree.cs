@@ -28,9 +28,8 @@ internal sealed class Tree : IAsyncDisposable
             level = [.. below.SelectMany(children => children)];
         }
 
-        string[] own = ["/lockservice/instances", "/lockservice/commit"];
-        // A semaphore that was set has such a child as soon as its last lease is over.
-        return [.. paths.Where(path => path != "/lockservice/idempotency" && !path.Contains("/kept-", StringComparison.Ordinal) && !own.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal))).Order(StringComparer.Ordinal)];
+        string[] own = ["/lockservice/instances", "/lockservice/commit", "/lockservice/clock", "/lockservice/secret", "/lockservice/lease-times", "/lockservice/shares"];
+        return [.. paths.Where(path => path != "/lockservice/idempotency" && !own.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal))).Order(StringComparer.Ordinal)];
     }
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();

@@ -171,7 +171,8 @@ public sealed class LockTests(BrittleService service)
     public async Task A_lock_outlives_a_restart_of_the_service()
     {
         await using LockServiceClient client = service.NewClient();
-        await using LockHandle held = (await client.Locks.TryAcquireAsync("restart"))!;
+        // A restart that takes longer than the lease loses the lock, and rightly so.
+        await using LockHandle held = (await client.Locks.TryAcquireAsync("restart", new LockOptions { Ttl = TimeSpan.FromHours(1) }))!;
 
         await service.RestartAsync();
 

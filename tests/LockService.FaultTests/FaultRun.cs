@@ -54,7 +54,7 @@ internal sealed class FaultRun(FaultRunOptions options)
             throw;
         }
 
-        await convergence.ServeAgainAsync();
+        await convergence.ServeAgainAsync(store);
         await clientsStop.CancelAsync();
         await Eventually.CompletesAsync("all clients end", clients, s_clientsEnd);
         await convergence.SettleAsync(workloads);

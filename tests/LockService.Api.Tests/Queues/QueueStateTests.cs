@@ -21,11 +21,12 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     [Fact]
     public async Task A_delayed_message_is_hidden_and_then_takes_its_old_place()
     {
-        (await PostAsync("enqueue", """{"body":1,"delayMs":700}""")).Expect(201);
+        string id = (await PostAsync("enqueue", """{"body":1,"delayMs":600000}""")).Expect(201).Text("messageId");
         (await PostAsync("enqueue", """{"body":2}""")).Expect(201);
 
         await StateIsAsync(ready: 1, delayed: 1);
         Assert.Equal([1], Items(await PeekAsync("delayed")).Select(Body));
+        (await fixture.Caller.SendAsync(HttpMethod.Patch, $"{_queue}/messages/{id}", """{"delayMs":700}""")).Expect(200);
         await StateIsAsync(ready: 2);
         Assert.Equal([1, 2], (await DequeueAsync("""{"max":10}""")).Select(Body));
     }
@@ -33,6 +34,8 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     [Fact]
     public async Task A_message_that_has_had_its_time_is_never_delivered()
     {
+        // However often it is delivered until then, it must not become a dead letter instead.
+        (await PutAsync("""{"maxDeliveries":0}""")).Expect(200);
         (await PostAsync("enqueue", """{"messages":[{"body":1,"ttlMs":300},{"body":2,"ttlMs":600000}]}""")).Expect(201);
 
         await Eventually.TrueAsync("the first has had its time", async () =>
@@ -82,9 +85,13 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     public async Task A_lease_that_is_extended_outlasts_the_time_it_was_granted_for()
     {
         (await PostAsync("enqueue", """{"body":1}""")).Expect(201);
-        JsonNode message = Assert.Single(await DequeueAsync("""{"leaseMs":500}"""));
+        JsonNode message = null!;
 
-        Assert.Equal("""{"extended":1,"lost":[]}""", (await PostAsync("extend", $$"""{"leaseIds":["{{message["leaseId"]}}"],"leaseMs":60000}""")).Expect(200).Body);
+        await Eventually.TrueAsync("a lease is extended before its end", async () =>
+        {
+            message = Assert.Single(await DequeueAsync("""{"leaseMs":500,"waitMs":30000}"""));
+            return (await PostAsync("extend", $$"""{"leaseIds":["{{message["leaseId"]}}"],"leaseMs":60000}""")).Body == """{"extended":1,"lost":[]}""";
+        });
 
         Assert.Empty(await DequeueAsync("""{"waitMs":1500}"""));
         (await PostAsync("ack", Leases(message))).Expect(200);

@@ -3,7 +3,7 @@ using Xunit;
 namespace LockService.Api.Tests.Requests;
 
 /// <summary>Whatever is wrong with a request is answered with a problem that says so, and nothing is created in ZooKeeper.</summary>
-[Collection(SharedService.Name)]
+[Collection(QuietService.Name)]
 public sealed class BadInputTests(ServiceFixture fixture)
 {
     private const string Acquire = "/v1/locks/bad-input/acquire";
@@ -180,7 +180,7 @@ public sealed class BadInputTests(ServiceFixture fixture)
         string queue = $"/v1/queues/surrogates-{Guid.NewGuid():n}";
         (await fixture.Caller.PostAsync($"{queue}/enqueue", $$"""{"body":{{body}}}""")).Expect(201);
 
-        Assert.Contains($"\"body\":{body}", (await fixture.Caller.PostAsync($"{queue}/dequeue")).Body, StringComparison.Ordinal);
+        Assert.Contains($"\"body\":{body}", (await fixture.Caller.PostAsync($"{queue}/dequeue", """{"leaseMs":3600000}""")).Body, StringComparison.Ordinal);
     }
 
     [Fact]

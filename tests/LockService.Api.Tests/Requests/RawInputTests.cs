@@ -3,7 +3,7 @@ using Xunit;
 namespace LockService.Api.Tests.Requests;
 
 /// <summary>What no HTTP client would send, and bodies that are refused before they are complete.</summary>
-[Collection(SharedService.Name)]
+[Collection(QuietService.Name)]
 public sealed class RawInputTests(ServiceFixture fixture)
 {
     [Fact]

@@ -11,7 +11,7 @@ namespace LockService.FaultTests.Reports;
 /// <summary>Whether everything is as before when the faults are over: instances serve, nothing is held or waited for, nothing has leaked.</summary>
 internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
 {
-    /// <summary>Within it every instance is ready and acknowledges writes.</summary>
+    /// <summary>Within it every instance is ready and acknowledges writes. None can while ZooKeeper itself answers nobody.</summary>
     private static readonly TimeSpan s_service = TimeSpan.FromSeconds(10);
 
     /// <summary>Twice the longest lease or session, and the sweep of every minute, which finds leases that nobody times.</summary>
@@ -44,7 +44,7 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
     }
 
     /// <summary>Waits until every instance is ready and acknowledges a write.</summary>
-    internal async Task ServeAgainAsync()
+    internal async Task ServeAgainAsync(StorePulse store)
     {
         long begin = clock.GetTimestamp();
         TimeSpan[] times = await Task.WhenAll(cluster.Instances.Select(async instance =>
@@ -53,7 +53,7 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
             await Eventually.TrueAsync($"instance {instance.Number} writes", () => AnswersAsync(instance, HttpMethod.Post, "/v1/counters/pulse/increment"), s_patience);
             return clock.GetElapsedTime(begin);
         }));
-        Expect("ready and writing again s", times.Max().TotalSeconds, s_service.TotalSeconds);
+        Expect("ready and writing again s", times.Max().TotalSeconds, (s_service + await store.SilentAsync(begin, times.Max())).TotalSeconds);
     }
 
     /// <summary>Waits until the service has nothing left of what the clients did.</summary>

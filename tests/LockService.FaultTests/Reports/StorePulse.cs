@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using LockService.FaultTests.Clusters;
 using LockService.FaultTests.Nemeses;
+using LockService.FaultTests.Workloads;
+using LockService.Testing;
 using LockService.ZooKeeper;
 
 namespace LockService.FaultTests.Reports;
@@ -41,6 +43,14 @@ internal sealed class StorePulse(FaultCluster cluster, TimeProvider clock, long 
     /// <summary>When no write was acknowledged for long.</summary>
     internal IReadOnlyList<(TimeSpan From, TimeSpan To)> Silences() =>
         [.. _written.Zip(_written.Skip(1)).Where(pair => pair.Second - pair.First > s_silence)];
+
+    /// <summary>For how much of a time that was so. Waits for the next write, with which a silence becomes known.</summary>
+    internal async Task<TimeSpan> SilentAsync(long begin, TimeSpan length)
+    {
+        TimeSpan from = clock.GetElapsedTime(start, begin);
+        await Eventually.TrueAsync("ZooKeeper acknowledges a write", () => _written.LastOrDefault() >= from + length, TimeSpan.FromMinutes(3));
+        return LeaseAllowance.Silent(Silences(), from, from + length);
+    }
 
     private async Task WriteAsync(ZooKeeperClient client, CancellationToken stop)
     {

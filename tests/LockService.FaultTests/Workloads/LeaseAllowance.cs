@@ -21,7 +21,7 @@ internal static class LeaseAllowance
     };
 
     /// <summary>How much of a time lies in silences.</summary>
-    private static TimeSpan Silent(IEnumerable<(TimeSpan From, TimeSpan To)> silences, TimeSpan from, TimeSpan to) => new(silences
+    internal static TimeSpan Silent(IEnumerable<(TimeSpan From, TimeSpan To)> silences, TimeSpan from, TimeSpan to) => new(silences
         .Select(silence => (From: Math.Max(silence.From.Ticks, from.Ticks), To: Math.Min(silence.To.Ticks, to.Ticks)))
         .Sum(shared => Math.Max(0, shared.To - shared.From)));
 }
