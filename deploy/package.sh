@@ -85,8 +85,9 @@ lockctl() {
   fi
 }
 
+# All content: the contract is made of the comments, which are a file of their own.
 lockservice() {
-  publish LockService.Api LockService.Api lockservice "$1" --self-contained -p:PublishSingleFile=true -p:IncludeNativeLibrariesForSelfExtract=true \
+  publish LockService.Api LockService.Api lockservice "$1" --self-contained -p:PublishSingleFile=true -p:IncludeAllContentForSelfExtract=true \
     -p:OneAssembly=true "-p:ArtifactsPath=$repository/artifacts/one"
 }
 

@@ -159,7 +159,9 @@ build() {
   touch "$1/.begun"
   local status=0
   # The compiler runs once: it ends before it could gain from being optimized or from memory for many threads, and no server of it stays behind.
-  (start env DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_TieredPGO=0 DOTNET_TC_CallCountingDelayMs=20000 \
+  # Linux shares the processors out among sessions first, so a low priority counts only if the build's new session has it, too.
+  (start sh -c '{ nice > /proc/self/autogroup; } 2> /dev/null; exec env "$@"' build \
+    DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_TieredPGO=0 DOTNET_TC_CallCountingDelayMs=20000 \
     dotnet publish "$repository/src/LockService.Api/LockService.Api.csproj" --configuration Release --output "$1" \
     --use-current-runtime --no-self-contained "-p:PublishReadyToRun=$2" -p:OneAssembly=true --nologo --verbosity quiet \
     -nodeReuse:false -p:UseSharedCompilation=false) || status=$?
