@@ -14,6 +14,8 @@ public sealed class DotnetPackageTests : IDisposable
           <PropertyGroup>
             <OutputType>Exe</OutputType>
             <TargetFramework>net8.0</TargetFramework>
+            <!-- So it runs on .NET 8 itself, which the machine need not have. -->
+            <SelfContained>true</SelfContained>
             <ImplicitUsings>enable</ImplicitUsings>
             <RestoreAdditionalProjectSources>packages</RestoreAdditionalProjectSources>
           </PropertyGroup>
@@ -41,7 +43,7 @@ public sealed class DotnetPackageTests : IDisposable
         await RunAsync("dotnet", "build", _folder, "--output", $"{_folder}/out", "--nologo", "--verbosity", "quiet", "-nodeReuse:false");
         await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, "", $"--LockService:DataDirectory={_folder}/data");
         await service.ReadyAsync();
-        string printed = await RunAsync($"LOCKSERVICE_URL={service.Address}", "DOTNET_ROLL_FORWARD=Major", "dotnet", $"{_folder}/out/Program.dll");
+        string printed = await RunAsync($"LOCKSERVICE_URL={service.Address}", "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1", $"{_folder}/out/Program");
 
         Assert.Matches(@"^(Part \d is written with token \d+\.\n){3}$", printed);
         Assert.False((await service.Http.GetStringAsync(new Uri("/v1/locks/report", UriKind.Relative))).Contains("\"held\":true", StringComparison.Ordinal));
