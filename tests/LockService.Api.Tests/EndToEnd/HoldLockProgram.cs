@@ -35,15 +35,29 @@ internal sealed record HoldLockProgram(string Language, params string[] Command)
 /// <summary>Such a program while it runs, and its job: a script that writes the ids of its processes into the file <c>$0</c>.</summary>
 internal sealed class HeldJob : IDisposable
 {
+    /// <summary>Among the fields of a process's state, counted from behind its name.</summary>
+    private const int StartTime = 19;
+
     private readonly Process _program;
     private readonly string _processes;
+
+    /// <summary>When the job was first seen to run, in hundredths of a second since the system has started.</summary>
+    private long _runningAt = long.MaxValue;
 
     private HeldJob(Process program, string name, string processes) => (_program, Lock, _processes) = (program, name, processes);
 
     internal string Lock { get; }
 
     /// <summary>Whether the job has come so far that it has written its processes down.</summary>
-    internal bool Runs => File.Exists(_processes) && File.ReadAllText(_processes).EndsWith('\n');
+    internal bool Runs
+    {
+        get
+        {
+            bool runs = File.Exists(_processes) && File.ReadAllText(_processes).EndsWith('\n');
+            _runningAt = runs ? Math.Min(_runningAt, long.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0].Replace(".", ""), CultureInfo.InvariantCulture)) : _runningAt;
+            return runs;
+        }
+    }
 
     /// <summary>Whether none of the job's processes is left.</summary>
     internal bool HasGone => !File.ReadAllText(_processes).Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Any(IsAlive);
@@ -77,13 +91,17 @@ internal sealed class HeldJob : IDisposable
         _program.Dispose();
     }
 
-    /// <summary>A process that has ended and that nobody has asked for is a zombie, and does nothing more.</summary>
-    private static bool IsAlive(string process)
+    /// <summary>
+    /// A process that has ended and that nobody has asked for is a zombie, and does nothing more. One that began later has only got the same id: tests start so many
+    /// threads that the system uses each id again after some seconds.
+    /// </summary>
+    private bool IsAlive(string process)
     {
         try
         {
             string state = File.ReadAllText($"/proc/{process}/stat");
-            return state[state.LastIndexOf(')') + 2] != 'Z';
+            string[] fields = state[(state.LastIndexOf(')') + 2)..].Split(' ');
+            return fields[0] != "Z" && long.Parse(fields[StartTime], CultureInfo.InvariantCulture) <= _runningAt;
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or IOException)
         {

@@ -10,6 +10,8 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
     public async Task Readiness_fails_before_the_service_stops_to_answer()
     {
         (await Caller.PostAsync("/v1/locks/held/acquire")).Expect(200);
+        // The first request of each kind compiles what serves it. On a busy machine that takes longer than an instance goes on.
+        await UseAsync("before");
         await Cluster.One.TerminateAsync();
 
         await Eventually.TrueAsync("it is not ready", async () => (int)(await Caller.GetAsync("/readyz")).Status == 503);
@@ -20,18 +22,22 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
         (await Caller.GetAsync("/livez")).Expect(200);
 
         // Load balancers have not noticed yet. Whoever need not wait is served.
-        Answer lease = (await Caller.PostAsync("/v1/locks/a/acquire", """{"waitMs":60000}""")).Expect(200);
-        Assert.Equal("close", lease.Headers["Connection"]);
-        (await Caller.PostAsync("/v1/locks/a/release", $$"""{"leaseId":"{{lease.Json["leaseId"]}}"}""")).Expect(204);
-        (await Caller.PostAsync("/v1/locks/held/acquire")).ExpectProblem(409, "lock-held");
-        (await Caller.PostAsync("/v1/counters/c/increment")).Expect(200);
-        (await Caller.PostAsync("/v1/queues/q/enqueue", """{"messages":[{"body":1}]}""")).Expect(201);
-        Assert.Single((await Caller.PostAsync("/v1/queues/q/dequeue", """{"waitMs":60000}""")).Expect(200).Json["messages"]!.AsArray());
-        Assert.Empty((await Caller.PostAsync("/v1/queues/q/dequeue")).Expect(200).Json["messages"]!.AsArray());
-        (await Caller.PostAsync("/v1/groups/g/join", """{"member":"a"}""")).Expect(200);
-
+        Assert.Equal("close", (await UseAsync("after")).Headers["Connection"]);
         (await Caller.PostAsync("/v1/locks/held/acquire", """{"waitMs":60000}""")).ExpectProblem(503, "draining");
-        (await Caller.PostAsync("/v1/queues/q/dequeue", """{"waitMs":60000}""")).ExpectProblem(503, "draining");
+        (await Caller.PostAsync("/v1/queues/after/dequeue", """{"waitMs":60000}""")).ExpectProblem(503, "draining");
+
+        async Task<Answer> UseAsync(string name)
+        {
+            Answer lease = (await Caller.PostAsync($"/v1/locks/{name}/acquire", """{"waitMs":60000}""")).Expect(200);
+            (await Caller.PostAsync($"/v1/locks/{name}/release", $$"""{"leaseId":"{{lease.Json["leaseId"]}}"}""")).Expect(204);
+            (await Caller.PostAsync("/v1/locks/held/acquire")).ExpectProblem(409, "lock-held");
+            (await Caller.PostAsync($"/v1/counters/{name}/increment")).Expect(200);
+            (await Caller.PostAsync($"/v1/queues/{name}/enqueue", """{"messages":[{"body":1}]}""")).Expect(201);
+            Assert.Single((await Caller.PostAsync($"/v1/queues/{name}/dequeue", """{"waitMs":60000}""")).Expect(200).Json["messages"]!.AsArray());
+            Assert.Empty((await Caller.PostAsync($"/v1/queues/{name}/dequeue")).Expect(200).Json["messages"]!.AsArray());
+            (await Caller.PostAsync($"/v1/groups/{name}/join", """{"member":"a"}""")).Expect(200);
+            return lease;
+        }
     }
 
     [Fact]
