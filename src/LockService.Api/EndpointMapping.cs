@@ -1,3 +1,6 @@
+using System.Reflection;
+using Microsoft.AspNetCore.Http.Metadata;
+
 namespace LockService.Api;
 
 /// <summary>
@@ -27,9 +30,31 @@ internal static class EndpointMapping
     internal static RouteHandlerBuilder MapDelete(this IEndpointRouteBuilder routes, string pattern, Delegate handler) => routes.Map(pattern, s_delete, handler);
 
     private static RouteHandlerBuilder Map(this IEndpointRouteBuilder routes, string pattern, string[] methods, Delegate handler) =>
-        RouteHandlerServices.Map(routes, pattern, handler, methods, RequestDelegateFactory.InferMetadata, static (handler, options, metadata) =>
+        RouteHandlerServices.Map(routes, pattern, handler, methods, InferMetadata, static (handler, options, metadata) =>
         {
-            var ready = new Lazy<RequestDelegate>(() => RequestDelegateFactory.Create(handler, options, metadata).RequestDelegate);
+            var ready = new Lazy<RequestDelegate>(() => RequestDelegateFactory.Create(handler, options).RequestDelegate);
             return new RequestDelegateResult(context => ready.Value(context), metadata!.EndpointMetadata);
         });
+
+    /// <summary>Asks the types of the parameters and of the result what they have to say of the endpoint. The framework would also work out how to bind each parameter.</summary>
+    private static RequestDelegateMetadataResult InferMetadata(MethodInfo handler, RequestDelegateFactoryOptions? options)
+    {
+        EndpointBuilder endpoint = options!.EndpointBuilder!;
+        foreach (ParameterInfo parameter in handler.GetParameters())
+        {
+            Populate(parameter.ParameterType, typeof(IEndpointParameterMetadataProvider), parameter, endpoint);
+        }
+
+        Type result = handler.ReturnType.IsGenericType && handler.ReturnType.IsAssignableTo(typeof(Task)) ? handler.ReturnType.GenericTypeArguments[0] : handler.ReturnType;
+        Populate(result, typeof(IEndpointMetadataProvider), handler, endpoint);
+        return new RequestDelegateMetadataResult { EndpointMetadata = [.. endpoint.Metadata] };
+    }
+
+    private static void Populate(Type type, Type provider, object subject, EndpointBuilder endpoint)
+    {
+        if (type.IsAssignableTo(provider))
+        {
+            type.GetInterfaceMap(provider).TargetMethods[0].Invoke(null, [subject, endpoint]);
+        }
+    }
 }

@@ -26,6 +26,7 @@ using LockService.Api.Telemetry;
 using LockService.Api.Terraform;
 using LockService.Api.Transactions;
 using LockService.Api.WebConsole;
+using LockService.Recipes;
 
 WebApplication app;
 try
@@ -49,6 +50,8 @@ try
     builder.AddContractDocument();
 
     app = builder.Build();
+    // Another processor opens the store meanwhile.
+    Task opening = Task.Run(app.Services.GetRequiredService<Coordination>);
     app.UseCallers();
     app.UseSockets();
     app.UseTraces();
@@ -84,6 +87,7 @@ try
     app.MapConsole();
     app.MapSwagger();
 
+    await opening;
     await app.StartAsync();
 }
 catch (Exception e) when (StartupException.From(e) is { } mistakes)

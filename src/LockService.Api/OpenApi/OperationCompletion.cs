@@ -47,7 +47,7 @@ internal sealed class OperationCompletion : IOperationFilter
         var content = new OpenApiMediaType { Schema = context.SchemaGenerator.GenerateSchema(command.Body, context.SchemaRepository) };
         operation.RequestBody = new OpenApiRequestBody
         {
-            Required = !command.IsOptional,
+            Required = !command.IsOptional(),
             Content = new Dictionary<string, OpenApiMediaType> { [Json] = content },
         };
     }

@@ -80,5 +80,5 @@ internal static class CommandBody
 /// Content-Type, those without a body included, which <c>curl -d ''</c> labels as a form.
 /// </summary>
 /// <param name="Body">The body's type.</param>
-/// <param name="IsOptional">Whether every member of it has a default.</param>
-internal sealed record CommandMetadata(Type Body, bool IsOptional);
+/// <param name="IsOptional">Tells whether every member of it has a default. No start waits for that.</param>
+internal sealed record CommandMetadata(Type Body, Func<bool> IsOptional);

@@ -21,7 +21,12 @@ internal static class RequestBody<T>
     private static readonly T s_empty = JsonSerializer.Deserialize("{}"u8, s_type)!;
 
     /// <summary>Whether every member has a default.</summary>
-    internal static bool IsOptional { get; } = CheckEmpty();
+    internal static bool IsOptional()
+    {
+        var errors = new RequestErrors();
+        s_empty.Check(errors);
+        return errors.None;
+    }
 
     /// <summary>Reads and checks the body; what is wrong with its members is added to the errors, and its bytes to the digest.</summary>
     /// <exception cref="ProblemException">There is no JSON object to speak of.</exception>
@@ -93,12 +98,5 @@ internal static class RequestBody<T>
             throw new ProblemException(new ProblemResult(
                 ProblemKind.UnsupportedMediaType, "The body must be JSON in UTF-8 and say so: Content-Type: application/json."));
         }
-    }
-
-    private static bool CheckEmpty()
-    {
-        var errors = new RequestErrors();
-        s_empty.Check(errors);
-        return errors.None;
     }
 }
