@@ -73,8 +73,6 @@ internal static class StartRow
     {
         var start = new ProcessStartInfo("sh", ["-c", "exec deploy/run.sh > log 2>&1"]) { WorkingDirectory = clone, Environment = { ["ASPNETCORE_URLS"] = $"{address}" } };
         ServiceProcess.HideTestVariables(start);
-        // By default there is room for half as many locks as are to be held.
-        start.Environment["LockService__EmbeddedMaxMegabytes"] = "512";
         using var http = new HttpClient { BaseAddress = address };
         long begun = TimeProvider.System.GetTimestamp();
         using Process script = Process.Start(start)!;

@@ -54,7 +54,8 @@ internal sealed class StoreLimits(CoordinationOptions options)
     internal long NameShare => Lasting / Names;
 
     /// <summary>Names in one directory: a server makes a list of them in its memory, several times as large as the answer, whenever one is asked for.</summary>
-    internal int Names => (int)Math.Min(int.MaxValue, Memory / 25 / NameBytes);
+    /// <remarks>The embedded store writes the answer and nothing else.</remarks>
+    internal int Names => (int)Math.Min(int.MaxValue, Memory * (_options.InProcess is null ? 1 : 2) / 25 / NameBytes);
 
     /// <summary>
     /// Bytes that the last transactions of one lane may have, of <paramref name="instances"/>. See <see cref="RecentTransactions"/>. The embedded store does not
