@@ -21,7 +21,7 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
 
     private readonly List<ServiceProcess> _services = [];
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-benchmark-").FullName;
-    private readonly Dictionary<string, ServiceProcess> _inside = [];
+    private readonly Dictionary<string, List<ServiceProcess>> _inside = [];
     private EtcdServer? _etcd;
     private ConsulServer? _consul;
     private RedisServer? _redis;
@@ -57,21 +57,18 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
 
     /// <summary>The service with as many connections as there are conversations.</summary>
     internal async Task<IContender> ServiceAsync(IEnumerable<Conversation> conversations, string name = "service") =>
-        new HttpContender(name, await LoadOfServiceAsync(conversations));
+        new HttpContender(name, LoadOf(await ServicesAsync(), conversations));
 
-    /// <summary>An instance that keeps its state itself.</summary>
+    /// <summary>An instance that keeps its state itself, and those that use its store.</summary>
     /// <param name="conversations">What is said to it.</param>
     /// <param name="name">As the table calls it.</param>
     /// <param name="settings">Settings that the others do not have.</param>
-    internal async Task<IContender> InsideAsync(IEnumerable<Conversation> conversations, string name = "service, embedded store", params string[] settings)
-    {
-        ServiceProcess service = await InsideAsync(name, settings);
-        return new HttpContender(name, new HttpLoad([service.Address], [service.ProcessId], [.. conversations]));
-    }
+    internal async Task<IContender> InsideAsync(IEnumerable<Conversation> conversations, string name = "service, embedded store", params string[] settings) =>
+        new HttpContender(name, LoadOf(await InsideAsync(name, settings), conversations));
 
     /// <summary>Such an instance, asked through a socket.</summary>
     internal async Task<IContender> SocketInsideAsync(IEnumerable<Conversation> conversations) =>
-        ThroughSocket(await InsideAsync("service, one socket"), conversations);
+        ThroughSocket((await InsideAsync("service, one socket"))[0], conversations);
 
     /// <summary>The service through a socket.</summary>
     internal async Task<IContender> SocketAsync(IEnumerable<Conversation> conversations) => ThroughSocket((await ServicesAsync())[0], conversations);
@@ -87,21 +84,26 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
     private static SocketContender ThroughSocket(ServiceProcess service, IEnumerable<Conversation> conversations) =>
         new("service, one socket", new SocketLoad(service.Address, service.ProcessId, [.. conversations]));
 
-    private async Task<ServiceProcess> InsideAsync(string name, params string[] settings)
+    private async Task<List<ServiceProcess>> InsideAsync(string name, params string[] settings)
     {
-        if (!_inside.TryGetValue(name, out ServiceProcess? service))
+        if (!_inside.TryGetValue(name, out List<ServiceProcess>? services))
         {
-            service = await StartServiceAsync("", [$"--LockService:DataDirectory={_directory}/{_inside.Count}", .. settings]);
-            _inside.Add(name, service);
+            int port = FreePort.Next();
+            _inside.Add(name, services = []);
+            services.Add(await StartServiceAsync("", [$"--LockService:DataDirectory={_directory}/{_inside.Count}", $"--LockService:EmbeddedPort={port}", .. settings]));
+            while (services.Count < instances)
+            {
+                services.Add(await StartServiceAsync($"127.0.0.1:{port}", settings));
+            }
         }
 
-        return service;
+        return services;
     }
 
     /// <summary>Brings the service into the state that a row needs: one cycle of each conversation.</summary>
     internal async Task MakeReadyAsync(IEnumerable<Conversation> conversations)
     {
-        using HttpLoad load = await LoadOfServiceAsync(conversations);
+        using HttpLoad load = LoadOf(await ServicesAsync(), conversations);
         load.RunOnce();
     }
 
@@ -153,11 +155,8 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
         return service;
     }
 
-    private async Task<HttpLoad> LoadOfServiceAsync(IEnumerable<Conversation> conversations)
-    {
-        IReadOnlyList<ServiceProcess> services = await ServicesAsync();
-        return new HttpLoad([.. services.Select(service => service.Address)], [.. services.Select(service => service.ProcessId)], [.. conversations]);
-    }
+    private static HttpLoad LoadOf(IReadOnlyList<ServiceProcess> services, IEnumerable<Conversation> conversations) =>
+        new([.. services.Select(service => service.Address)], [.. services.Select(service => service.ProcessId)], [.. conversations]);
 
     public async ValueTask DisposeAsync()
     {
@@ -172,12 +171,7 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
         _etcd?.Dispose();
         _consul?.Dispose();
         _redis?.Dispose();
-        foreach (ServiceProcess service in _services)
-        {
-            await service.DisposeAsync();
-        }
-
-        foreach (ServiceProcess service in _inside.Values)
+        foreach (ServiceProcess service in _services.Concat(_inside.Values.SelectMany(some => some)))
         {
             await service.DisposeAsync();
         }
