@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Text;
 
 namespace LockService.Recipes;
@@ -61,7 +62,7 @@ public sealed record AcquireOptions
     public string? Principal { get; init; }
 
     /// <summary>Anything the owner wants others to see. Default empty, at most 4 KiB of names and values.</summary>
-    public IReadOnlyDictionary<string, string> Metadata { get; init; } = new Dictionary<string, string>();
+    public IReadOnlyDictionary<string, string> Metadata { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>
     /// Under which key the request may be repeated. Default none. A repetition is told of the same lease, which then lasts as long as if it had been

@@ -41,6 +41,12 @@ public static class NodePath
             return "it must start with '/'";
         }
 
+        // Most paths are printable ASCII without a segment that could be empty or dots. The processor finds that out for many characters at once.
+        if (!path.AsSpan().ContainsAnyExceptInRange(' ', '~') && !path.Contains("//", StringComparison.Ordinal) && !path.Contains("/.", StringComparison.Ordinal) && path[^1] != '/')
+        {
+            return null;
+        }
+
         int segmentStart = 1;
         for (int i = 1; i <= path.Length; i++)
         {

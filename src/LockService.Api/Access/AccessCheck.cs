@@ -22,7 +22,7 @@ internal static class AccessCheck
             return true;
         }
 
-        if (context.User.Identity is not CallerIdentity caller)
+        if (context.Caller is not { } caller)
         {
             return false;
         }
@@ -42,7 +42,7 @@ internal static class AccessCheck
     /// <exception cref="ProblemException">The caller may not do it.</exception>
     internal static void Require(HttpContext context, RequestErrors read)
     {
-        if (context.User.Identity is not CallerIdentity caller || read is { Names.Count: 0, Leases.Count: 0 })
+        if (context.Caller is not { } caller || read is { Names.Count: 0, Leases.Count: 0 })
         {
             return;
         }
@@ -68,7 +68,7 @@ internal static class AccessCheck
     /// <exception cref="ProblemException">The caller does not have it.</exception>
     internal static void Require(HttpContext context, Verb verb, string kind, string name)
     {
-        if (context.User.Identity is CallerIdentity caller)
+        if (context.Caller is { } caller)
         {
             Require(caller, verb, kind, name);
         }
@@ -76,22 +76,22 @@ internal static class AccessCheck
 
     /// <summary>Of the names with this beginning those that the caller may read, in the order of the names.</summary>
     internal static IReadOnlyList<NamePattern> ReadableNames(HttpContext context, string prefix) =>
-        context.User.Identity is CallerIdentity caller
+        context.Caller is { } caller
             ? caller.Permissions.Readable(context.GetEndpoint()!.Metadata.GetRequiredMetadata<RouteAccess>().Kind!, prefix)
             : [new NamePattern(prefix, IsPrefix: true)];
 
     /// <summary>Tells by name what the caller may read of a kind.</summary>
     internal static Func<string, bool> Readable(HttpContext context, string kind) =>
-        context.User.Identity is CallerIdentity caller ? name => caller.Permissions.Allow(Verb.Read, kind, name) : _ => true;
+        context.Caller is { } caller ? name => caller.Permissions.Allow(Verb.Read, kind, name) : _ => true;
 
     /// <summary>Tells by kind and name where the caller may do this.</summary>
     internal static Func<string, string, bool> Allowed(HttpContext context, Verb verb) =>
-        context.User.Identity is CallerIdentity caller ? (kind, name) => caller.Permissions.Allow(verb, kind, name) : (_, _) => true;
+        context.Caller is { } caller ? (kind, name) => caller.Permissions.Allow(verb, kind, name) : (_, _) => true;
 
     /// <summary>Tells by kind and name what the caller may read, for lists of several kinds.</summary>
     /// <exception cref="ProblemException">They may read nothing of any of these kinds.</exception>
     internal static Func<string, string, bool> Readable(HttpContext context, IReadOnlyList<string> kinds) =>
-        context.User.Identity is not CallerIdentity caller || kinds.Any(kind => caller.Permissions.AllowSome(Verb.Read, kind))
+        context.Caller is not { } caller || kinds.Any(kind => caller.Permissions.AllowSome(Verb.Read, kind))
             ? Allowed(context, Verb.Read)
             : throw new ProblemException(new Forbidden(Verb.Read, kinds[0], "*"));
 

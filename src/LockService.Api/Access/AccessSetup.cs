@@ -71,7 +71,7 @@ internal static class AccessSetup
 
         app.UseWhen(context => !AccessCheck.Admits(context, options), strangers => strangers.UseAuthorization());
         app.Use((context, next) =>
-            context.User.Identity is CallerIdentity caller && context.GetEndpoint()?.Metadata.GetMetadata<MayWait>() is not null
+            context.Caller is { } caller && context.GetEndpoint()?.Metadata.GetMetadata<MayWait>() is not null
                 ? EndWithPermissionAsync(context, next, caller.Ended)
                 : next(context));
     }

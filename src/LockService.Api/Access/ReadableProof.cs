@@ -14,7 +14,7 @@ internal static class ReadableProof
     /// <param name="context">The request that shows it. It may be over when this is asked.</param>
     /// <param name="kind">The kind of resource that is held, as in permissions.</param>
     /// <param name="name">The resource.</param>
-    internal static Func<string?, bool> CountsFor(HttpContext context, string kind, string name) => context.User.Identity is CallerIdentity caller
+    internal static Func<string?, bool> CountsFor(HttpContext context, string kind, string name) => context.Caller is { } caller
         ? holder => holder is null || holder == caller.Name || caller.Permissions.Allow(Verb.Admin, kind, name)
         : _ => true;
 

@@ -35,7 +35,7 @@ internal static class BarrierEndpoints
         var options = new ArriveOptions
         {
             Participant = command.Body.Participant,
-            Principal = context.User.Identity?.Name,
+            Principal = context.Principal,
             MayReplace = ReadableProof.CountsFor(context, "barriers", command.Name),
             Parties = (int)command.Body.Parties!.Value,
             Data = command.Body.Data.IsMissing ? "null"u8.ToArray() : command.Body.Data.Utf8,

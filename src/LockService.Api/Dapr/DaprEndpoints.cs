@@ -38,7 +38,7 @@ internal static class DaprEndpoints
         {
             Ttl = TimeSpan.FromSeconds(command.Body.ExpiryInSeconds!.Value),
             Owner = command.Body.LockOwner!,
-            Principal = context.User.Identity?.Name,
+            Principal = context.Principal,
             Metadata = new Dictionary<string, string> { [Owner] = command.Body.LockOwner! },
             Key = command.Key,
         };

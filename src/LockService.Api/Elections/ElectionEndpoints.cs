@@ -36,7 +36,7 @@ internal static class ElectionEndpoints
         var options = new CampaignOptions
         {
             Candidate = command.Body.Candidate,
-            Principal = context.User.Identity?.Name,
+            Principal = context.Principal,
             Value = command.Body.Value.ToRecipe(),
             LeaseId = command.Body.LeaseId,
             Ttl = TimeSpan.FromMilliseconds(command.Body.TtlMs),
@@ -71,7 +71,7 @@ internal static class ElectionEndpoints
     /// <summary>Resign leadership</summary>
     /// <remarks>The first in the queue leads next, or the candidate named as `successor`, if it stands. If several have that name, one of your own principal comes first.</remarks>
     private static async Task<Results<NoContent, LeaseLost>> ResignAsync(Command<ResignRequest> command, Coordination coordination, HttpContext context) =>
-        await coordination.Elections.ResignAsync(command.Name, command.Body.LeaseId, command.Body.Successor, command.Key, context.User.Identity?.Name)
+        await coordination.Elections.ResignAsync(command.Name, command.Body.LeaseId, command.Body.Successor, command.Key, context.Principal)
             ? TypedResults.NoContent()
             : new LeaseLost();
 

@@ -37,7 +37,7 @@ internal static class GroupEndpoints
         var options = new JoinOptions
         {
             Member = command.Body.Member,
-            Principal = context.User.Identity?.Name,
+            Principal = context.Principal,
             MayReplace = ReadableProof.CountsFor(context, "groups", command.Name),
             Data = command.Body.Data.ToRecipe(),
             Weight = command.Body.Weight,

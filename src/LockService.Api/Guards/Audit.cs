@@ -52,7 +52,7 @@ internal sealed partial class Audit(
         }
 
         string route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
-        Log.Asked(_log, $"{context.Request.Method} {route}", names.Text ?? "", context.Response.StatusCode, context.User.Identity?.Name ?? CallerAddress.Of(context));
+        Log.Asked(_log, $"{context.Request.Method} {route}", names.Text ?? "", context.Response.StatusCode, context.Principal ?? CallerAddress.Of(context));
     }
 
     /// <summary>Null if it is not told.</summary>

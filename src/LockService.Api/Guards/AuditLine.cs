@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using LockService.Api.Problems;
 using LockService.Api.Requests;
+using LockService.Contracts;
 
 namespace LockService.Api.Guards;
 
@@ -12,7 +14,8 @@ internal static class AuditLine
     /// <summary>What a path or a query has need not be short.</summary>
     private const int MaxText = 200;
 
-    private static readonly JsonWriterOptions s_options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions s_options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+    private static readonly JsonConverter<DateTimeOffset> s_times = ContractJson.Options.Converters.OfType<JsonConverter<DateTimeOffset>>().Single();
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? s_bytes;
@@ -28,9 +31,8 @@ internal static class AuditLine
         bytes.ResetWrittenCount();
         json.Reset();
         json.WriteStartObject();
-        Span<byte> time = stackalloc byte[32];
-        now.UtcDateTime.TryFormat(time, out int length, "yyyy-MM-dd'T'HH:mm:ss.fff'Z'");
-        json.WriteString("Timestamp"u8, time[..length]);
+        json.WritePropertyName("Timestamp"u8);
+        s_times.Write(json, now, ContractJson.Options);
         json.WriteString("LogLevel"u8, "Information"u8);
         json.WriteString("Category"u8, Audit.Category);
         WriteRequest(json, context, problem, names);
@@ -46,10 +48,10 @@ internal static class AuditLine
         string route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
         json.WriteString("Message"u8, route);
         json.WriteStartObject("State"u8);
-        if (context.User.Identity?.Name is { } principal)
+        if (context.Principal is { } principal)
         {
             json.WriteString("Principal"u8, principal);
-            json.WriteString("KeyId"u8, context.User.FindFirst("key_id")?.Value);
+            json.WriteString("KeyId"u8, context.Caller?.KeyId);
         }
 
         json.WriteString("Address"u8, CallerAddress.Of(context));

@@ -33,7 +33,7 @@ internal sealed class CallerShares(RequestDelegate next, CurrentSettings current
             return next(context);
         }
 
-        bool isKnown = context.User.Identity?.Name is not null;
+        bool isKnown = context.Principal is not null;
         ApiOptions options = current.Value;
         bool hasShare = options.Guards.PrincipalSharePercent < 100 || isKnown;
         int percent = hasShare ? options.Coordination.CallerSharePercent : 100;

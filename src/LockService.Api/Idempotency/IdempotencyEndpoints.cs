@@ -35,7 +35,7 @@ internal static class IdempotencyEndpoints
     private static async Task<Results<NoContent, ProblemResult>> ForgetAsync(
         NamelessCommand<ForgetRequest> command, HttpContext context, Coordination coordination, CancellationToken cancellation)
     {
-        IReadOnlyList<int> others = await coordination.ForgetAsync(context.User.Identity?.Name, command.Body.Records, cancellation);
+        IReadOnlyList<int> others = await coordination.ForgetAsync(context.Principal, command.Body.Records, cancellation);
         return others.Count == 0 ? TypedResults.NoContent() : NotYours(others);
     }
 

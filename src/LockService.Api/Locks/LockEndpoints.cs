@@ -175,7 +175,7 @@ internal static class LockEndpoints
         LockDelay = TimeSpan.FromMilliseconds(command.Body.LockDelayMs),
         MinHold = TimeSpan.FromMilliseconds(command.Body.MinHoldMs),
         Owner = command.Body.Owner ?? CallerAddress.Of(context),
-        Principal = context.User.Identity?.Name,
+        Principal = context.Principal,
         Metadata = command.Body.Metadata,
         Key = command.Key,
         Liveness = context.Features.Get<CallerLiveness>(),

@@ -61,7 +61,7 @@ internal static class MultiLockEndpoints
         Wait = TimeSpan.FromMilliseconds(command.Body.WaitMs),
         LockDelay = TimeSpan.FromMilliseconds(command.Body.LockDelayMs),
         Owner = command.Body.Owner ?? CallerAddress.Of(context),
-        Principal = context.User.Identity?.Name,
+        Principal = context.Principal,
         Metadata = command.Body.Metadata,
         Key = command.Key,
         Liveness = context.Features.Get<CallerLiveness>(),

@@ -35,7 +35,7 @@ internal static class OnceEndpoints
             Ttl = TimeSpan.FromMilliseconds(command.Body.TtlMs),
             Wait = TimeSpan.FromMilliseconds(command.Body.WaitMs),
             Owner = command.Body.Owner ?? CallerAddress.Of(context),
-            Principal = context.User.Identity?.Name,
+            Principal = context.Principal,
             Metadata = command.Body.Metadata,
             Key = command.Key,
             Liveness = context.Features.Get<CallerLiveness>(),

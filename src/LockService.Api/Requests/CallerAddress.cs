@@ -4,7 +4,7 @@ namespace LockService.Api.Requests;
 internal static class CallerAddress
 {
     /// <summary>Who makes a request: the principal, or the address of a caller without a name.</summary>
-    internal static string NameOf(HttpContext context) => context.User.Identity?.Name ?? Of(context);
+    internal static string NameOf(HttpContext context) => context.Principal ?? Of(context);
 
     internal static string Of(HttpContext context) => context.Connection.RemoteIpAddress switch
     {

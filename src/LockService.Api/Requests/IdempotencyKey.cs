@@ -60,8 +60,8 @@ internal static class IdempotencyKey
         body.AppendData(Encoding.UTF8.GetBytes(besides));
         // The route as it was written, whatever way the caller wrote it; the name is unescaped. Another principal's key is another key.
         string route = ((RouteEndpoint)context.GetEndpoint()!).RoutePattern.RawText!;
-        string scope = $"{context.User.Identity?.Name}\0{request.Method}\0{route}\0{request.RouteValues[NameInPath.Parameter]}";
-        var keyed = new KeyedRequest(scope, key, body.GetHashAndReset()) { Principal = context.User.Identity?.Name };
+        string scope = $"{context.Principal}\0{request.Method}\0{route}\0{request.RouteValues[NameInPath.Parameter]}";
+        var keyed = new KeyedRequest(scope, key, body.GetHashAndReset()) { Principal = context.Principal };
         context.Response.OnStarting(
             static state =>
             {

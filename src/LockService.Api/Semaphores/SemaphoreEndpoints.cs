@@ -46,7 +46,7 @@ internal static class SemaphoreEndpoints
     private static async Task<Results<Answer<PermitLeaseReply>, NoPermits, LimitMismatch, SemaphoreNotFound, LeaseLost>> AcquireAsync(
         Command<AcquirePermitsRequest> command, Coordination coordination, HttpContext context, CancellationToken cancellation)
     {
-        PermitOptions options = command.Body.ToRecipe(CallerAddress.Of(context), context.User.Identity?.Name, command.Key) with
+        PermitOptions options = command.Body.ToRecipe(CallerAddress.Of(context), context.Principal, command.Key) with
         {
             Liveness = context.Features.Get<CallerLiveness>(),
         };

@@ -61,7 +61,7 @@ internal static class SocketEndpoint
         // Each request has a trace of its own. This one would last for days.
         Activity.Current = null;
         // Each request is asked anew who sent it. The connection ends all the same when its key has, so that its client comes again with another one.
-        using var closing = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping, (context.User.Identity as CallerIdentity)?.Ended ?? default);
+        using var closing = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping, context.Caller?.Ended ?? default);
         await new SocketSession(context, socket, pipeline.Next, closing.Token).RunAsync();
     }
 

@@ -158,12 +158,7 @@ internal sealed class SocketExchange : IHttpRequestFeature, IHttpResponseFeature
 
     private FeatureCollection FeaturesWith(IFeatureCollection connection)
     {
-        var features = new FeatureCollection(connection.Count() + 6);
-        foreach ((Type type, object feature) in connection)
-        {
-            features[type] = feature;
-        }
-
+        var features = new FeatureCollection(connection);
         features.Set<IHttpRequestFeature>(this);
         features.Set<IHttpResponseFeature>(this);
         features.Set<IHttpResponseBodyFeature>(this);

@@ -31,7 +31,7 @@ internal sealed class StateWrite(string name, AnyBody body, Coordination coordin
         ReadableProof.Require(context, found?.Principal, "locks", name);
         // Whom Terraform names as its user is what the caller says. Next to a principal it is a comment only.
         string user = found?.Holder.Owner ?? "";
-        NewConfig state = context.User.Identity?.Name is { } principal
+        NewConfig state = context.Principal is { } principal
             ? new(body.Bytes, body.ContentType, principal, $"lock {id} of {user}")
             : new(body.Bytes, body.ContentType, user, $"lock {id}");
         return await RunAsync(found?.LeaseId ?? "", KeyOf(id), cancellation, new TransactionOperation.PutConfig(name, state with { ReplacesSameComment = true }));
@@ -42,7 +42,7 @@ internal sealed class StateWrite(string name, AnyBody body, Coordination coordin
     {
         string caller = CallerAddress.NameOf(context);
         TimeSpan ttl = body.Bytes.Length > Recipes.Configuration.MaxWholeBytes ? s_ttlInPieces : s_ttl;
-        var options = new AcquireOptions { Ttl = ttl, Wait = ttl + s_margin, Owner = caller, Principal = context.User.Identity?.Name };
+        var options = new AcquireOptions { Ttl = ttl, Wait = ttl + s_margin, Owner = caller, Principal = context.Principal };
         AcquireResult taken = await coordination.Locks.AcquireAsync(name, options, cancellation);
         if (taken is AcquireResult.Held held)
         {

@@ -83,7 +83,7 @@ internal static class TerraformEndpoints
 
         var options = new AcquireOptions
         {
-            Ttl = s_lockTtl, Owner = wanted.Who ?? CallerAddress.Of(context), Principal = context.User.Identity?.Name, Metadata = wanted.Texts, Key = wanted.Key,
+            Ttl = s_lockTtl, Owner = wanted.Who ?? CallerAddress.Of(context), Principal = context.Principal, Metadata = wanted.Texts, Key = wanted.Key,
         };
         return await coordination.Locks.AcquireAsync(name, options, cancellation) switch
         {

@@ -33,7 +33,7 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
     /// <summary>Callers at once, over all documents.</summary>
     private const int MaxWaiting = 20_000;
 
-    /// <summary>Lines in memory before idle ones are dropped; they hold nothing that cannot be read again.</summary>
+    /// <summary>After so many new lines the idle ones are dropped; they hold nothing that cannot be read again.</summary>
     private const int MaxIdleLines = 10_000;
 
     /// <summary>How often a page is read again because its names have changed meanwhile.</summary>
@@ -58,6 +58,7 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
     private readonly ConcurrentDictionary<string, DocumentWriter<T, TOutcome>> _lines = new();
     private readonly GoodGuesses? _guesses = kind.Dependents is null ? null : new(services.Clock);
     private int _waiting;
+    private long _newLines;
 
     /// <summary>Changes a document, once or, if it is refused or an exception tells so, not at all.</summary>
     /// <param name="name">The document.</param>
@@ -293,7 +294,7 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
             return line;
         }
 
-        if (_lines.Count >= MaxIdleLines)
+        if (Interlocked.Increment(ref _newLines) % MaxIdleLines == 0)
         {
             foreach (KeyValuePair<string, DocumentWriter<T, TOutcome>> idle in _lines.Where(one => one.Value.IsIdle))
             {

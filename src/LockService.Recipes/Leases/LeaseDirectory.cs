@@ -95,7 +95,7 @@ internal sealed class LeaseDirectory
                     }
 
                     // Who is called once more hears of it again.
-                    bool isStuck = queue.Holders.Count == 0 || queue.Waiters.Any(one => gone.Contains(one.Place));
+                    bool isStuck = queue.Holders.Length == 0 || queue.Waiters.Any(one => gone.Contains(one.Place));
                     LeaseQueue next = (isStuck ? queue with
                     {
                         Keeper = null, Waiters = [.. queue.Waiters.Where(one => !gone.Contains(one.Place)).Select(one => one with { IsCalled = false, IsNamed = false })],

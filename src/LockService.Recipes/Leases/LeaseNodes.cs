@@ -37,16 +37,17 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
 
     internal override LeaseQueue? Refresh(LeaseQueue? content)
     {
-        if (content is null || content.Waiters.Count == 0)
+        if (content is null || content.Waiters.Length == 0)
         {
             return content;
         }
 
         bool isSame = true;
-        var waiters = new List<Waiter>(content.Waiters.Count);
+        bool isAnyGone = !_gone.IsEmpty;
+        var waiters = new List<Waiter>(content.Waiters.Length);
         foreach (Waiter waiter in content.Waiters)
         {
-            if (!_gone.IsEmpty && (_gone.ContainsKey(waiter.Place) || _gone.ContainsKey(waiter.Node)))
+            if (isAnyGone && (_gone.ContainsKey(waiter.Place) || _gone.ContainsKey(waiter.Node)))
             {
                 isSame = false;
                 continue;
@@ -57,7 +58,7 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
             waiters.Add(isPaused == waiter.IsPaused ? waiter : waiter with { IsPaused = isPaused });
         }
 
-        return isSame ? content : content with { Waiters = waiters };
+        return isSame ? content : content with { Waiters = [.. waiters] };
     }
 
     internal override bool IsAboutToChange(string path, LeaseQueue? content) => content is not null
@@ -90,8 +91,8 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
             };
         }
 
-        bool isNeeded = content.Holders.Count == 0 && !content.IsVacant;
-        bool isTimed = content.Waiters.Count > 0;
+        bool isNeeded = content.Holders.Length == 0 && !content.IsVacant;
+        bool isTimed = content.Waiters.Length > 0;
         return content.Keeper is { } keeper && isNeeded && Keeper.IsTimed(keeper) == isTimed ? content
             : content with { Keeper = isNeeded ? Keeper.New(isTimed) : null };
     }
@@ -157,7 +158,7 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
 
         foreach (Ending ending in after.Endings)
         {
-            if (!_bound.IsEmpty && IsFollowed(ending, after))
+            if (IsFollowed(ending, after))
             {
                 _bound.GetValueOrDefault($"{path}/{ending.Node}")?.LeaveTo(unit, $"{path}/{ending.Delay!.Node}");
             }
@@ -353,7 +354,7 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
 
     /// <summary>Waiters that have to look: those whose turn has come at one of several resources, and those that were dropped.</summary>
     private Waiter[] CalledBy(LeaseQueue before, LeaseQueue after) =>
-        before.Waiters.Count == 0 && !after.Waiters.Any(one => one.IsCalled) ? [] : CompareWaiters(before, after);
+        before.Waiters.Length == 0 && !after.Waiters.Any(one => one.IsCalled) ? [] : CompareWaiters(before, after);
 
     private Waiter[] CompareWaiters(LeaseQueue before, LeaseQueue after)
     {

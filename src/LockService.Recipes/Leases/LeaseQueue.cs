@@ -31,10 +31,10 @@ internal sealed record LeaseQueue
     /// <summary>Of a semaphore, how many permits there are, or which; null for all others, and if nobody has said it.</summary>
     public PermitLimit? Limit { get; init; }
 
-    public IReadOnlyList<Holder> Holders { get; init; } = [];
+    public Holder[] Holders { get; init; } = [];
 
     /// <summary>In the order in which they came.</summary>
-    public IReadOnlyList<Waiter> Waiters { get; init; } = [];
+    public Waiter[] Waiters { get; init; } = [];
 
     /// <summary>How many callers of a higher priority went before the one that has waited longest, since the last one that did.</summary>
     public int Overtakings { get; init; }
@@ -47,11 +47,11 @@ internal sealed record LeaseQueue
 
     /// <summary>The leases that end with this write, and how.</summary>
     [JsonIgnore]
-    internal IReadOnlyList<Ending> Endings { get; init; } = [];
+    internal Ending[] Endings { get; init; } = [];
 
     /// <summary>Whether it says nothing, so that there is no node for it.</summary>
     [JsonIgnore]
-    internal bool IsVacant => Holders.Count == 0 && Waiters.Count == 0 && Limit is not { IsSet: true };
+    internal bool IsVacant => Holders.Length == 0 && Waiters.Length == 0 && Limit is not { IsSet: true };
 
     /// <summary>The waiters in the order in which they have their turns.</summary>
     [JsonIgnore]
@@ -67,7 +67,7 @@ internal sealed record LeaseQueue
 
     /// <summary>How much of the room for waiters is taken; 1 for all.</summary>
     [JsonIgnore]
-    internal double Filling => Math.Max((double)Waiters.Count / MaxWaiters, Waiters.Count > 16 ? (double)Waiters.Sum(one => one.Bytes) / MaxBytes : 0);
+    internal double Filling => Math.Max((double)Waiters.Length / MaxWaiters, Waiters.Length > 16 ? (double)Waiters.Sum(one => one.Bytes) / MaxBytes : 0);
 
     /// <summary>Has a semaphore say how many permits there are, if nobody has done so.</summary>
     /// <param name="queue">That of the semaphore.</param>
@@ -98,13 +98,13 @@ internal sealed record LeaseQueue
     /// </summary>
     internal LeaseQueue Advance()
     {
-        if (Waiters.Count == 0 || (!Waiters[0].IsPaused && !Waiters.Any(one => one.IsCalled || one.IsNamed || one.Priority > 0) && !Fits(Waiters[0], [.. Holders])))
+        if (Waiters.Length == 0 || (!Waiters[0].IsPaused && !Waiters.Any(one => one.IsCalled || one.IsNamed || one.Priority > 0) && !Fits(Waiters[0], [.. Holders])))
         {
             return this;
         }
 
         List<Holder> holders = [.. Holders];
-        var waiters = new List<Waiter>(Waiters.Count);
+        var waiters = new List<Waiter>(Waiters.Length);
         int called = 0;
         bool isOpen = true;
         bool isChanged = false;
@@ -157,7 +157,7 @@ internal sealed record LeaseQueue
             waiters = [.. Waiters.Select(one => places.GetValueOrDefault(one.Node)).OfType<Waiter>()];
         }
 
-        return !isChanged ? this : this with { Holders = holders, Waiters = waiters, Overtakings = overtakings };
+        return !isChanged ? this : this with { Holders = [.. holders], Waiters = [.. waiters], Overtakings = overtakings };
     }
 
     /// <summary>Whether a waiter is called, or holds its lease already.</summary>
@@ -280,7 +280,7 @@ internal sealed record LeaseQueue
 
     private int IndexOf(Func<Waiter, bool> isWanted)
     {
-        for (int i = 0; i < Waiters.Count; i++)
+        for (int i = 0; i < Waiters.Length; i++)
         {
             if (isWanted(Waiters[i]))
             {

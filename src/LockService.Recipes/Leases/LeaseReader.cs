@@ -136,7 +136,7 @@ internal sealed class LeaseReader(LeaseServices services)
                     Permits = one.Lease.Permits,
                 })]
                 : [],
-            queue.Waiters.Count)
+            queue.Waiters.Length)
         {
             Closed = delay is null ? null : Remaining(resource, delay.Holder.Node, delay.Lease),
             LastOwner = delay is { Holder.MinHoldMs: > 0 } ? delay.Holder.Owner : null,

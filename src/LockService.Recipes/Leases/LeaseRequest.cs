@@ -52,7 +52,7 @@ internal sealed class LeaseRequest
     /// <summary>The lease that the caller has already, if it only wants another mode; null if it wants a new one.</summary>
     internal Conversion? Conversion { get; }
 
-    internal Lease Lease => Conversion?.Lease ?? new(Resources[0], Node);
+    internal Lease Lease => field ??= Conversion?.Lease ?? new(Resources[0], Node);
 
     /// <summary>The lease's record, or for each further resource one that names the first.</summary>
     internal LeaseRecord RecordAt(int resource) => resource == 0

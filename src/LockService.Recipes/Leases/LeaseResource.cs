@@ -11,7 +11,7 @@ internal sealed class LeaseResource(string root, LeaseKind kind, string name)
     /// <summary>What callers call it.</summary>
     internal string Name => name;
 
-    internal string Path { get; } = $"{Parent(root, kind)}/{ResourceName.ToNode(name)}";
+    internal string Path { get; } = $"{root}/{kind.Folder}/{ResourceName.ToNode(name)}";
 
     internal static string Parent(string root, LeaseKind kind) => $"{root}/{kind.Folder}";
 

@@ -68,7 +68,7 @@ internal sealed class LeaseSweep(LeaseServices services, LeaseKind kind)
                     .Select(node => $"{_parent}/{ResourceName.ToNode(one.Name)}/{node}")),
                 isSettled: true,
                 cancellation).ConfigureAwait(false);
-            foreach ((string name, LeaseQueue queue) in present.Where(one => one.Queue.Waiters.Count > 0))
+            foreach ((string name, LeaseQueue queue) in present.Where(one => one.Queue.Waiters.Length > 0))
             {
                 places ??= await services.Presence.LookAsync(services.Lanes.NewDeadline()).ConfigureAwait(false);
                 if (queue.Waiters.All(waiter => places.Contains(waiter.Place)))

@@ -184,7 +184,7 @@ public sealed class Semaphores
                     resource,
                     queue =>
                     {
-                        isUsed = queue.Holders.Count + queue.Waiters.Count > 0;
+                        isUsed = queue.Holders.Length + queue.Waiters.Length > 0;
                         result = !Holds(condition, queue)
                                 ? (queue.Limit is { IsSet: true } ? RemoveResult.ConditionFailed : RemoveResult.NotFound)
                             : queue.IsVacant ? RemoveResult.NotFound

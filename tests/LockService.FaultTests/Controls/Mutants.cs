@@ -25,7 +25,7 @@ internal static class Mutants
             Name = "queue-of-an-earlier-life",
             Guard = "A change of a queue needs a lease that the queue names: one that was removed and made again has the same versions.",
             Checker = "log",
-            Edits = [new(LeaseNodes, "        if (!isProved)\n", "        if (!isProved && old.Holders.Count > 1_000)\n")],
+            Edits = [new(LeaseNodes, "        if (!isProved)\n", "        if (!isProved && old.Holders.Length > 1_000)\n")],
         },
         new()
         {
@@ -182,7 +182,7 @@ internal static class Mutants
     /// <summary>Lets others pass some of those who have to wait.</summary>
     internal static Edit[] OvertakenIf(string condition) =>
     [
-        new(LeaseQueue, "!Fits(Waiters[0], [.. Holders])", "Waiters.Count == 0"),
+        new(LeaseQueue, "!Fits(Waiters[0], [.. Holders])", "Waiters.Length == 0"),
         new(LeaseQueue, "isOpen &= isNext || waiter.IsPaused;", $"isOpen &= isNext || waiter.IsPaused || {condition};"),
     ];
 

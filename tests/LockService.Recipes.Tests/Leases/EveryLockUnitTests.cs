@@ -192,7 +192,7 @@ public sealed class EveryLockUnitTests(ZooKeeperFixture zookeeper) : IClassFixtu
     private static async Task AssertHeldAsync(TestInstance instance, string?[] answers)
     {
         // What is left of a place that was lost is deleted in the background.
-        await Eventually.TrueAsync("nobody waits", async () => (await instance.Direct.QueueAsync("l")).Waiters.Count == 0);
+        await Eventually.TrueAsync("nobody waits", async () => (await instance.Direct.QueueAsync("l")).Waiters.Length == 0);
         var holders = new List<string>();
         foreach (string contender in await instance.Direct.ContendersAsync("l"))
         {

@@ -118,7 +118,7 @@ public sealed class LeaseQueueTests
         queue = queue.End(new Ending("all")).Advance();
 
         Assert.Equal("low", queue.Holders[PriorityOrder.MaxOvertakings].Node);
-        Assert.Equal(12, queue.Holders.Count);
+        Assert.Equal(12, queue.Holders.Length);
         Assert.Equal(0, queue.Overtakings);
     }
 
@@ -193,7 +193,7 @@ public sealed class LeaseQueueTests
     private static void AssertRules(LeaseQueue before, LeaseQueue after, List<string> came)
     {
         bool isAlone = after.Limit is null && after.Holders.Any(one => one.Mode == LockMode.Exclusive);
-        Assert.True(!isAlone || after.Holders.Count == 1, "A lock has an exclusive holder and another one.");
+        Assert.True(!isAlone || after.Holders.Length == 1, "A lock has an exclusive holder and another one.");
         Assert.True(after.Held <= (after.Limit?.Permits ?? 0), "More permits are out than there are.");
 
         // The highest priority first, and within each first come, first served: among those of whom signs of life are heard.
@@ -208,7 +208,7 @@ public sealed class LeaseQueueTests
         if (after.InTurn.FirstOrDefault(one => !one.IsPaused) is { } first)
         {
             bool fits = after.Limit is { } limit ? after.Held + first.Lease.Permits <= limit.Permits
-                : after.Holders.Count == 0 || (first.Lease.Mode == LockMode.Shared && !isAlone);
+                : after.Holders.Length == 0 || (first.Lease.Mode == LockMode.Shared && !isAlone);
             Assert.False(fits, "The first one could have it.");
         }
     }

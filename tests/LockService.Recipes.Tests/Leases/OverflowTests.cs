@@ -26,7 +26,7 @@ public sealed class OverflowTests
             served.Add(number);
             if (number % 10 == 0)
             {
-                sizes.Add((await site.Observer.QueueAsync("l")).Waiters.Count);
+                sizes.Add((await site.Observer.QueueAsync("l")).Waiters.Length);
             }
 
             await instance.Locks.ReleaseAsync("l", grant.LeaseId);

@@ -85,5 +85,5 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     private static string Value(OnceResult result) => Encoding.UTF8.GetString(Assert.IsType<OnceResult.Reader>(result).Json.Span);
 
     private Task WaitersAsync(string key, int count) => Eventually.TrueAsync(
-        $"{count} wait", async () => (await _instances.Observer.QueueAsync(key, "once")).Waiters.Count == count);
+        $"{count} wait", async () => (await _instances.Observer.QueueAsync(key, "once")).Waiters.Length == count);
 }

@@ -52,7 +52,13 @@ internal sealed partial class StoreUsage
     /// <returns>False if it is read already.</returns>
     internal bool Follow(string directory)
     {
-        if (_names.Count >= MaxDirectories && !_names.ContainsKey(directory))
+        // First, since counting takes all locks of the dictionary.
+        if (_names.ContainsKey(directory))
+        {
+            return false;
+        }
+
+        if (_names.Count >= MaxDirectories)
         {
             _names.Clear();
         }
