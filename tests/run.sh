@@ -30,6 +30,8 @@ source "$repository/deploy/prerequisites.sh"
 results=$repository/artifacts/test-results
 # Most processes of the tests are over before code that was compiled for the second or third time has paid for that: a third of all the work. (Hexadecimal.)
 export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400
+# Compilers expect to have all processors for their garbage collection.
+export DOTNET_gcServer=0
 deadline=$((SECONDS + 60 * 60))
 project_limit=$((30 * 60))
 # Longer than the fault suite's short run may take by its own limits: a minute of faults, four for its clients to end, three to converge. Those say what did not end.

@@ -37,12 +37,11 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
         var options = new FaultRunOptions
         {
             Duration = minutes is { } given ? TimeSpan.FromMinutes(given) : s_short,
-            Seed = (int?)Number("LOCKSERVICE_SEED") ?? (minutes is null ? ShortSeed : Random.Shared.Next(1_000_000)),
+            Seed = Seeds.Draw(output.WriteLine, minutes is null ? ShortSeed : null),
             IsEmbedded = isEmbedded,
             Nemeses = isEmbedded ? NemesisSet.Embedded() : minutes is null ? NemesisSet.Short() : NemesisSet.Long(),
         };
         options = minutes is null ? options : options with { WarmUp = s_warmUp, Calm = s_calm };
-        output.WriteLine($"LOCKSERVICE_SEED={options.Seed}");
 
         FaultReport report = await RunAsync(options, isEmbedded ? "faults-embedded" : "faults");
 
@@ -59,11 +58,10 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
             {
                 Duration = s_untilKilled,
                 Kills = Kills,
-                Seed = (int?)Number("LOCKSERVICE_SEED") ?? Random.Shared.Next(1_000_000),
+                Seed = Seeds.Draw(output.WriteLine),
                 Nemeses = [(InstanceNemeses.Kill, 1), (InstanceNemeses.KillAll, 1), (InstanceNemeses.CrashLoop, 1)],
                 Workloads = WorkloadSet.OfQueues,
             };
-            output.WriteLine($"LOCKSERVICE_SEED={options.Seed}");
 
             FaultReport report = await RunAsync(options, "kills");
 

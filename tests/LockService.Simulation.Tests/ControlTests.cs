@@ -6,17 +6,20 @@ using Xunit.Abstractions;
 namespace LockService.Simulation.Tests;
 
 /// <summary>
-/// The controls: what the simulation finds in services that lack a guard. <c>LOCKSERVICE_SIMULATION_CONTROLS</c> asks for them, with 1 for all mutants,
-/// or with the names of some.
+/// The controls: what the simulation finds in services that lack a guard. One mutant is always tried. <c>LOCKSERVICE_SIMULATION_CONTROLS</c> asks for
+/// others, with 1 for all of them, or with the names of some.
 /// </summary>
 public sealed class ControlTests(ITestOutputHelper output)
 {
     /// <summary>How many requests clients may make until a mutant is found.</summary>
     private const string Operations = "200000";
 
+    private const string Usual = "granted-beside-readers";
+
     [Fact]
     public async Task The_simulation_finds_every_guard_that_is_missing()
     {
+        Assert.NotEmpty(Wanted());
         Assert.All(Own.Select(one => one.Mutant), mutant => Assert.All(mutant.Apply(Read), change => Assert.NotEqual(Read(change.Key), change.Value)));
 
         var missed = new List<string>();
@@ -64,7 +67,7 @@ public sealed class ControlTests(ITestOutputHelper output)
 
     private static IEnumerable<(Mutant Mutant, string? Play)> Wanted()
     {
-        string[] asked = (Environment.GetEnvironmentVariable("LOCKSERVICE_SIMULATION_CONTROLS") ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries);
+        string[] asked = (Environment.GetEnvironmentVariable("LOCKSERVICE_SIMULATION_CONTROLS") ?? Usual).Split(',', StringSplitOptions.RemoveEmptyEntries);
         return Mutants.All.Select(mutant => (mutant, (string?)null)).Concat(Own).Where(one => asked.Contains("1") || asked.Contains(one.Item1.Name));
     }
 

@@ -22,8 +22,7 @@ public sealed class LockHistoryTests(ITestOutputHelper output) : ClusterTests(3,
     [Fact]
     public async Task No_promise_about_locks_is_broken_to_clients_of_all_manners()
     {
-        int seed = int.TryParse(Environment.GetEnvironmentVariable("LOCKSERVICE_SEED"), out int given) ? given : Random.Shared.Next(1_000_000);
-        output.WriteLine($"LOCKSERVICE_SEED={seed}");
+        int seed = Seeds.Draw(output.WriteLine);
         var history = new LockHistory();
         var caller = new ServiceCaller(Cluster.Clients);
         var workload = new LockWorkload(caller, history, new LockLoad(), seed);

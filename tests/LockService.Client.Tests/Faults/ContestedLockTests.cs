@@ -1,6 +1,7 @@
 using System.Globalization;
 using LockService.Testing;
 using Xunit;
+using Xunit.Abstractions;
 
 namespace LockService.Client.Tests.Faults;
 
@@ -8,7 +9,7 @@ namespace LockService.Client.Tests.Faults;
 /// Runs in which the service is frozen, killed or cut off, and <c>lockctl</c> is frozen or killed, while two jobs want one lock. <c>LOCKSERVICE_JOB_RUNS</c> says how many:
 /// 20 unless said otherwise, 1,000 with <c>LOCKSERVICE_LONG=1</c>. <c>LOCKSERVICE_SEED</c> repeats the choices of an earlier run.
 /// </summary>
-public sealed class ContestedLockTests : IAsyncLifetime
+public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly BrittleService _service = new();
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockctl-runs-");
@@ -25,7 +26,7 @@ public sealed class ContestedLockTests : IAsyncLifetime
     public async Task Nobodys_job_works_while_another_has_the_lock()
     {
         int runs = Setting("LOCKSERVICE_JOB_RUNS") ?? (Setting("LOCKSERVICE_LONG") == 1 ? 1_000 : 20);
-        int seed = Setting("LOCKSERVICE_SEED") ?? Random.Shared.Next();
+        int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
         var report = new RunReport(seed);
         // So many share what happens to the service.

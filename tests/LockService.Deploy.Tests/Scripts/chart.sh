@@ -13,6 +13,12 @@ grep 'MaxConnections, value: "1000000"' large.yaml
 grep 'ZooKeeperMegabytes, value: "4096"' large.yaml
 grep 'Xmx4096m' large.yaml
 
+# The page of settings is made of the code.
+settings=$(grep -ohE 'LockService__\w+' ./*.yaml | sort -u)
+for setting in $settings; do
+  grep -qw "$setting" "$repository/docs/configuration.md" || { echo "The service has no setting $setting."; exit 1; }
+done
+
 sed -n '/^  groups:/,/^---/s/^  //p' monitored.yaml > rules.yaml
 prints "$(grep -c -- '- alert:' "$chart/alerts.yaml") rules found" promtool check rules rules.yaml
 grep -F 'runbook_url: https://docs.example/troubleshooting/#deadletters' rules.yaml

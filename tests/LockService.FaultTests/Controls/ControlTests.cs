@@ -7,15 +7,18 @@ using Xunit.Abstractions;
 namespace LockService.FaultTests.Controls;
 
 /// <summary>
-/// The controls of the suite: what it finds when the service is not what it should be. <c>LOCKSERVICE_FAULT_CONTROLS</c> asks for the runs, with 1 for all
-/// mutants, or with the names of some.
+/// The controls of the suite: what it finds when the service is not what it should be. One mutant is always tried. <c>LOCKSERVICE_FAULT_CONTROLS</c> asks for
+/// others, with 1 for all of them, or with the names of some.
 /// </summary>
 public sealed class ControlTests(ITestOutputHelper output)
 {
     private const int Seed = 1;
 
-    /// <summary>How long faults strike, in the first run and in another one if that found nothing.</summary>
-    private static readonly TimeSpan[] s_durations = [TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(120)];
+    /// <summary>Each of its grants is wrong, so that it is found at once.</summary>
+    private const string Usual = "token-of-the-change-before";
+
+    /// <summary>How long faults strike, in the first run and in others as long as nothing is found.</summary>
+    private static readonly TimeSpan[] s_durations = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(120)];
 
     [Fact]
     public async Task The_suite_finds_every_guard_that_is_missing()
@@ -67,7 +70,7 @@ public sealed class ControlTests(ITestOutputHelper output)
 
     private static IEnumerable<Mutant> Wanted()
     {
-        string[] asked = (Environment.GetEnvironmentVariable("LOCKSERVICE_FAULT_CONTROLS") ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries);
+        string[] asked = (Environment.GetEnvironmentVariable("LOCKSERVICE_FAULT_CONTROLS") ?? Usual).Split(',', StringSplitOptions.RemoveEmptyEntries);
         string[] unknown = [.. asked.Except(Mutants.All.Select(mutant => mutant.Name)).Except(["1"])];
         return unknown.Length > 0 ? throw new InvalidOperationException($"There are no mutants {string.Join(", ", unknown)}.")
             : Mutants.All.Where(mutant => asked.Contains("1") || asked.Contains(mutant.Name));

@@ -4,8 +4,8 @@ using LockService.Testing;
 namespace LockService.FaultTests.Controls;
 
 /// <summary>
-/// Builds mutants, one after the other, in one copy of the sources, away from the repository and its artifacts: of each, only what its change
-/// concerns is compiled anew. Copy and mutants go with the instance.
+/// Builds mutants, one after the other, in one copy of the sources, away from the repository and its artifacts: the service as one
+/// assembly, as <c>deploy/run.sh</c> does. Copy and mutants go with the instance.
 /// </summary>
 internal sealed class MutantBuild : IDisposable
 {
@@ -64,7 +64,7 @@ internal sealed class MutantBuild : IDisposable
         string[] arguments =
         [
             "build", Inside(_project), "-c", "Release", "-o", output, "--nologo", "-v", "quiet", "-nodeReuse:false",
-            "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:UseSharedCompilation=false",
+            "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:UseSharedCompilation=false", "-p:OneAssembly=true",
         ];
         using Process process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true, WorkingDirectory = _copy.FullName })!;
         string printed = await process.StandardOutput.ReadToEndAsync();

@@ -1,10 +1,11 @@
 using LockService.Testing;
 using Xunit;
+using Xunit.Abstractions;
 
 namespace LockService.Node.Tests.Durability;
 
 /// <summary>A node that is killed again and again while clients write. With LOCKSERVICE_LONG=1 it is killed 200 times.</summary>
-public sealed class NodeKillTests : IDisposable
+public sealed class NodeKillTests(ITestOutputHelper output) : IDisposable
 {
     private const int Writers = 4;
 
@@ -21,7 +22,7 @@ public sealed class NodeKillTests : IDisposable
     public async Task Whatever_was_acknowledged_is_there_after_a_kill_and_what_had_ended_is_not()
     {
         int port = FreePort.Next();
-        var random = new Random();
+        var random = new Random(Seeds.Draw(output.WriteLine));
         NumberedWriter[] writers = [.. Enumerable.Range(0, Writers).Select(i => new NumberedWriter($"/writer-{i}", port))];
         long highestZxid = 0;
         for (int kill = 0; kill <= s_kills; kill++)

@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using LockService.Node.Storage;
+using LockService.Testing;
 using Xunit;
+using Xunit.Abstractions;
 
 namespace LockService.Node.Tests.Storage;
 
-public sealed class MapCrashTests : IDisposable
+public sealed class MapCrashTests(ITestOutputHelper output) : IDisposable
 {
     private const int Kills = 8;
 
@@ -16,7 +18,7 @@ public sealed class MapCrashTests : IDisposable
     [Fact]
     public async Task What_was_acknowledged_survives_kills_and_batches_are_whole()
     {
-        var random = new Random();
+        var random = new Random(Seeds.Draw(output.WriteLine));
         int last = 0;
         for (int kill = 0; kill < Kills; kill++)
         {

@@ -5,10 +5,11 @@ using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
+using Xunit.Abstractions;
 
 namespace LockService.Recipes.Tests;
 
-public sealed class CounterFaultTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {
     private const string Path = "/lockservice/counters/c";
 
@@ -75,7 +76,7 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
     [Fact]
     public async Task No_increment_of_two_instances_is_lost_or_doubled_over_random_losses()
     {
-        int seed = Environment.TickCount;
+        int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -96,14 +97,14 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
                 2 => victim.Proxy.ResetInMidReply(RequestKind.Multi),
                 _ => victim.Proxy.DropNextReply(RequestKind.Any),
             };
-            await Eventually.CompletesAsync($"the fault strikes (seed {seed})", Task.WhenAny(struck, done));
+            await Eventually.CompletesAsync("the fault strikes", Task.WhenAny(struck, done));
             // A fault that strikes before anything was answered would hit the same change again, until its deadline.
             int before = Volatile.Read(ref answered);
             await Eventually.TrueAsync("the increments go on", () => done.IsCompleted || Volatile.Read(ref answered) > before + 32);
         }
 
         await enough.CancelAsync();
-        await Eventually.CompletesAsync($"all increments are answered (seed {seed})", done, TimeSpan.FromMinutes(2));
+        await Eventually.CompletesAsync("all increments are answered", done, TimeSpan.FromMinutes(2));
         long[] values = [.. (await Task.WhenAll(workers)).SelectMany(results => results).Select(result => result.Value)];
         Assert.Equal(Enumerable.Range(1, values.Length).Select(value => (long)value), values.Order());
         Assert.Equal(values.Length.ToString(CultureInfo.InvariantCulture), await one.TextAsync(Path));

@@ -10,13 +10,12 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
     private const int Names = 6;
     private static readonly TimeSpan s_all = TimeSpan.FromMinutes(4);
     private readonly ExclusionWitness[] _witnesses = [.. Enumerable.Range(0, Names).Select(_ => new ExclusionWitness())];
-    private readonly int _seed = Random.Shared.Next();
+    private readonly int _seed = Seeds.Draw(output.WriteLine);
     private Instances _instances = null!;
 
     public async Task InitializeAsync()
     {
         _instances = await Instances.OnAsync(zooKeeper);
-        output.WriteLine($"seed {_seed}");
     }
 
     public async Task DisposeAsync() => await _instances.DisposeAsync();

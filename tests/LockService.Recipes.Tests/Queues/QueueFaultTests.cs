@@ -3,10 +3,11 @@ using LockService.Recipes.Queueing;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
+using Xunit.Abstractions;
 
 namespace LockService.Recipes.Tests;
 
-public sealed class QueueFaultTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {
     private static readonly CancellationToken s_never = CancellationToken.None;
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
@@ -134,7 +135,7 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper) : IClassFixture<
     public async Task Nothing_is_lost_doubled_or_disordered_over_random_losses_on_two_instances()
     {
         const int producers = 4;
-        int seed = Environment.TickCount;
+        int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
@@ -187,14 +188,14 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper) : IClassFixture<
                 1 => proxy.CutBeforeForwarding(RequestKind.Multi),
                 _ => proxy.DropNextReply(),
             };
-            await Eventually.CompletesAsync($"the fault strikes (seed {seed})", Task.WhenAny(struck, done));
+            await Eventually.CompletesAsync("the fault strikes", Task.WhenAny(struck, done));
             // A fault that strikes before anything went on would hit the same change again, until its deadline.
             int before = Volatile.Read(ref acknowledged);
             await Eventually.TrueAsync("messages are acknowledged", () => done.IsCompleted || Volatile.Read(ref acknowledged) > before + 6);
         }
 
         await enough.CancelAsync();
-        await Eventually.CompletesAsync($"all is consumed (seed {seed})", done, TimeSpan.FromMinutes(2));
+        await Eventually.CompletesAsync("all is consumed", done, TimeSpan.FromMinutes(2));
         Assert.Equal(
             Enumerable.Range(0, producers).SelectMany(producer => Enumerable.Range(producer * 100_000, enqueued[producer])),
             delivered.Order());
@@ -204,7 +205,7 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper) : IClassFixture<
     [Fact]
     public async Task One_consumer_sees_every_producers_messages_in_order_over_random_losses()
     {
-        int seed = Environment.TickCount;
+        int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);

@@ -26,7 +26,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
     public Task What_clients_saw_is_what_a_queue_can_do()
     {
         bool isLong = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1";
-        return isLong ? RunAsync(TimeSpan.FromMinutes(4), Environment.TickCount) : RunAsync(TimeSpan.FromSeconds(6), seed: 20_261);
+        return isLong ? RunAsync(TimeSpan.FromMinutes(4), Seeds.Draw(output.WriteLine)) : RunAsync(TimeSpan.FromSeconds(6), Seeds.Draw(output.WriteLine, 20_261));
     }
 
     private async Task RunAsync(TimeSpan duration, int seed)
@@ -40,12 +40,12 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
         Task[] consumers = [.. Enumerable.Range(0, Consumers).Select(i => ConsumeAsync(site, checker, i, seed - i - 1, consuming.Token))];
 
         await DisturbAsync(site, new Random(seed), duration);
-        await Eventually.TrueAsync($"enough was delivered (seed {seed})", () => checker.Deliveries > 50, TimeSpan.FromMinutes(2));
+        await Eventually.TrueAsync("enough was delivered", () => checker.Deliveries > 50, TimeSpan.FromMinutes(2));
         await producing.CancelAsync();
-        await Eventually.CompletesAsync($"the producers end (seed {seed})", Task.WhenAll(producers), TimeSpan.FromMinutes(2));
-        await Eventually.TrueAsync($"the queue is empty (seed {seed})", () => IsEmptyAsync(site), TimeSpan.FromMinutes(2));
+        await Eventually.CompletesAsync("the producers end", Task.WhenAll(producers), TimeSpan.FromMinutes(2));
+        await Eventually.TrueAsync("the queue is empty", () => IsEmptyAsync(site), TimeSpan.FromMinutes(2));
         await consuming.CancelAsync();
-        await Eventually.CompletesAsync($"the consumers end (seed {seed})", Task.WhenAll(consumers), TimeSpan.FromMinutes(2));
+        await Eventually.CompletesAsync("the consumers end", Task.WhenAll(consumers), TimeSpan.FromMinutes(2));
 
         IReadOnlyList<string> violations = checker.Violations();
         output.WriteLine($"seed {seed}: {checker.Enqueues} messages, {checker.Deliveries} deliveries, {checker.Acknowledgements} acknowledgements");

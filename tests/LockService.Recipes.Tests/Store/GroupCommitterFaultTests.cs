@@ -2,11 +2,12 @@ using LockService.Recipes.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
+using Xunit.Abstractions;
 
 namespace LockService.Recipes.Tests;
 
 /// <summary>What a lane does when replies, connections, sessions and servers are lost.</summary>
-public sealed class GroupCommitterFaultTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
+public sealed class GroupCommitterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>
 {
     private static readonly TimeSpan s_shortDeadline = TimeSpan.FromMilliseconds(500);
 
@@ -151,7 +152,7 @@ public sealed class GroupCommitterFaultTests(ZooKeeperFixture zookeeper) : IClas
     [Fact]
     public async Task Every_unit_happens_exactly_once_over_many_random_losses()
     {
-        int seed = Environment.TickCount;
+        int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.CommitAsync(new AtomicWrite("p").Create("/p", default, CreateMode.Persistent));
@@ -163,7 +164,7 @@ public sealed class GroupCommitterFaultTests(ZooKeeperFixture zookeeper) : IClas
             Task<CommitResult[]> units = Task.WhenAll(Enumerable.Range(0, random.Next(1, 30)).Select(
                 _ => instance.CommitAsync(new AtomicWrite("p").Create($"/p/{Guid.NewGuid():N}", default, CreateMode.Persistent))));
             await lose(null);
-            all.AddRange(await Eventually.CompletesAsync($"the units are answered (seed {seed})", units));
+            all.AddRange(await Eventually.CompletesAsync("the units are answered", units));
         }
 
         NodeChildren children = (await instance.Direct.GetChildrenAsync("/p"))!;

@@ -15,7 +15,7 @@ public sealed class KeyedLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper
     public async Task The_final_value_is_the_number_of_distinct_keys()
     {
         int keys = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 100_000 : 5_000;
-        int seed = Environment.TickCount;
+        int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot, markerVersions: 100);
@@ -44,7 +44,7 @@ public sealed class KeyedLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper
             await Eventually.TrueAsync("the increments go on", () => done.IsCompleted || Volatile.Read(ref answered) > before + (keys / 50), TimeSpan.FromMinutes(2));
         }
 
-        await Eventually.CompletesAsync($"all are answered (seed {seed})", done);
+        await Eventually.CompletesAsync("all are answered", done);
         output.WriteLine($"{keys} keys, {sendings.Sum()} sendings, {faults} faults, seed {seed}");
         Assert.Equal(keys.ToString(CultureInfo.InvariantCulture), await one.TextAsync("/lockservice/counters/c"));
         Assert.Equal(Enumerable.Range(1, keys), values.Select(value => (int)value).Order());

@@ -15,8 +15,7 @@ public sealed class RandomUnitsTests(ZooKeeperFixture zookeeper, ITestOutputHelp
     public async Task Every_unit_has_the_predicted_outcome_and_the_nodes_are_as_predicted()
     {
         int units = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 50_000 : 500;
-        int seed = Environment.TickCount;
-        output.WriteLine($"seed {seed}");
+        int seed = Seeds.Draw(output.WriteLine);
         await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: 7);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         TestInstance[] instances = [one, two];
@@ -37,12 +36,12 @@ public sealed class RandomUnitsTests(ZooKeeperFixture zookeeper, ITestOutputHelp
                 3 => victim.Proxy.DropNextReply(RequestKind.Any),
                 _ => victim.EndSessionAsync(),
             };
-            await Eventually.CompletesAsync($"the fault strikes (seed {seed})", Task.WhenAny(struck, done));
+            await Eventually.CompletesAsync("the fault strikes", Task.WhenAny(struck, done));
             int before = workers.Sum(worker => worker.Answered);
             await Eventually.TrueAsync("the units go on", () => done.IsCompleted || workers.Sum(worker => worker.Answered) > before + 50);
         }
 
-        await Eventually.CompletesAsync($"all units are answered (seed {seed})", done);
+        await Eventually.CompletesAsync("all units are answered", done);
         output.WriteLine($"{units * workers.Length} units, {faults} faults, {workers.Sum(worker => worker.Committed)} committed");
         foreach (Worker worker in workers)
         {

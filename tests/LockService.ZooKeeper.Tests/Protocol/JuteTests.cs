@@ -1,9 +1,11 @@
+using LockService.Testing;
 using LockService.ZooKeeper.Protocol;
 using Xunit;
+using Xunit.Abstractions;
 
 namespace LockService.ZooKeeper.Tests.Protocol;
 
-public sealed class JuteTests
+public sealed class JuteTests(ITestOutputHelper output)
 {
     private static readonly MultiMessage s_twoDeletions =
         new(new Chroot(""), [.. new Transaction().Delete("/a").Delete("/b").Parts]);
@@ -101,7 +103,7 @@ public sealed class JuteTests
     [Fact]
     public void Random_bytes_give_a_value_or_a_protocol_error_and_nothing_else()
     {
-        int seed = Environment.TickCount;
+        int seed = Seeds.Draw(output.WriteLine);
         var random = new Random(seed);
         byte[] bytes = new byte[64];
         for (int i = 0; i < 20_000; i++)
