@@ -79,6 +79,22 @@ public sealed class LockMishapTests
     });
 
     [Fact]
+    public Task A_conversion_that_travels_with_the_end_of_its_lease_is_answered() => Scenario.PlayAsync(async site =>
+    {
+        Coordination instance = site.Start();
+        await Instances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try with { Mode = LockMode.Shared }, default));
+        LockGrant own = await Instances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try with { Mode = LockMode.Shared }, default));
+
+        Task<AcquireResult> converting = instance.Locks.ConvertAsync("l", s_wait with { LeaseId = own.LeaseId }, default);
+        await site.PassAsync(TimeSpan.FromMilliseconds(10));
+        await instance.Locks.ReleaseAsync("l", own.LeaseId);
+        await site.PassAsync(TimeSpan.FromSeconds(30));
+
+        Assert.True(converting.IsCompleted);
+        Assert.IsType<AcquireResult.Ended>(await converting);
+    });
+
+    [Fact]
     public Task A_waiter_of_a_new_instance_keeps_its_place_while_others_look_for_those_of_dead_ones() => Scenario.PlayAsync(async site =>
     {
         VirtualNetwork far = site.NewNetwork();

@@ -101,6 +101,71 @@ public sealed class OverflowTests
         Assert.All(served, numbers => Assert.Equal(numbers.Order(), numbers));
     });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public Task Who_falls_silent_while_it_waits_for_room_is_granted_nothing(int before) => Scenario.PlayAsync(async site =>
+    {
+        (Coordination holding, Coordination waiting) = (site.Start(), site.Start());
+        using var crowd = new CancellationTokenSource();
+        LockGrant held = await FillAsync(site, holding, crowd.Token);
+        _ = Enumerable.Range(100, before).Select(number => waiting.Locks.AcquireAsync("l", Options(number), default)).ToList();
+        var liveness = new CallerLiveness();
+        Task<AcquireResult> silent = waiting.Locks.AcquireAsync("l", Options(1000) with { Liveness = liveness }, default);
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+
+        liveness.IsSuspected = true;
+        await crowd.CancelAsync();
+        await site.PassAsync(TimeSpan.FromSeconds(5));
+        await holding.Locks.ReleaseAsync("l", held.LeaseId);
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        foreach (Holder other in (await site.Observer.QueueAsync("l")).Holders.Where(one => one.Owner != "1000"))
+        {
+            await holding.Locks.ReleaseAsync("l", Lease.IdOf(other.Node, "l"));
+        }
+
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        Assert.False(silent.IsCompleted);
+        liveness.IsSuspected = false;
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        Assert.True(silent.IsCompletedSuccessfully);
+    });
+
+    [Fact]
+    public Task Who_is_taken_along_by_a_caller_that_has_waited_since_an_earlier_session_gets_the_lock() => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork network = site.NewNetwork();
+        (Coordination holding, Coordination waiting) = (site.Start(), site.Start(network: network));
+        using var crowd = new CancellationTokenSource();
+        LockGrant held = await FillAsync(site, holding, crowd.Token);
+        using var early = new CancellationTokenSource();
+        _ = Enumerable.Range(100, 30).Select(number => waiting.Locks.AcquireAsync("l", Options(number), early.Token)).ToList();
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        network.Refuse(TimeSpan.FromSeconds(20));
+        network.Cut();
+        await site.PassAsync(TimeSpan.FromSeconds(30));
+        Task<LockGrant> late = GrantedAsync(waiting, 1000);
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+
+        await crowd.CancelAsync();
+        await site.PassAsync(TimeSpan.FromSeconds(2));
+        await early.CancelAsync();
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        await holding.Locks.ReleaseAsync("l", held.LeaseId);
+        await site.PassAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(TaskStatus.RanToCompletion, late.Status);
+    });
+
+    /// <returns>The lease behind which the queue is full.</returns>
+    private static async Task<LockGrant> FillAsync(VirtualSite site, Coordination instance, CancellationToken leave)
+    {
+        LockGrant held = await GrantedAsync(instance, 0);
+        _ = Enumerable.Range(1, Room).Select(number => instance.Locks.AcquireAsync("l", Options(number), leave)).ToList();
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        return held;
+    }
+
     private static async Task<LockGrant> GrantedAsync(Coordination instance, int number) =>
         Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync("l", Options(number), CancellationToken.None)).Grant;
 
