@@ -136,8 +136,8 @@ internal sealed record LeaseQueue
 
             if (isNext)
             {
-                // It keeps out whom it would keep out as a holder.
-                holders.Add(Holder.Of(waiter, members: null));
+                // It keeps out whom it would keep out as a holder. But it has no lease yet: its twin must stay, here as in all other queues.
+                holders.Add(Holder.Of(waiter, members: null) with { Grant = null });
                 called++;
             }
 
@@ -163,14 +163,14 @@ internal sealed record LeaseQueue
     /// <summary>Whether a waiter is called, or holds its lease already.</summary>
     internal bool IsReadyFor(string node) => HolderOf(node) is not null || Waiters.Any(one => one.Node == node && one.IsCalled);
 
-    /// <summary>Grants its lease to a waiter that is called.</summary>
+    /// <summary>Grants its lease to a waiter that is called. That answers the same request of other callers, too.</summary>
     internal LeaseQueue Take(string node) => IndexOf(one => one.Node == node) is var place and >= 0
-        ? this with
+        ? (this with
         {
             Holders = [.. Holders, Holder.Of(Waiters[place], members: null)],
             Waiters = Without(place),
             Overtakings = PriorityOrder.After(Overtakings, Waiters[place], Waiters.FirstOrDefault(one => !one.IsPaused)),
-        }
+        }).Drop(Waiters[place].IsTwinOf)
         : this;
 
     /// <summary>Gives the lock of a waiter that is called and has a lease on it already the mode that it wants. Whoever fits beside that gets the lock, too.</summary>
@@ -275,6 +275,9 @@ internal sealed record LeaseQueue
     private string[]? Allot(int permits, List<Holder> holders) => Limit?.Members is { } members
         ? [.. members.Except(holders.SelectMany(one => one.Members ?? [])).Take(permits)]
         : null;
+
+    /// <summary>Takes waiters out of the queue that have not asked for it.</summary>
+    private LeaseQueue Drop(Func<Waiter, bool> isDropped) => Waiters.Any(isDropped) ? this with { Waiters = [.. Waiters.Where(one => !isDropped(one))] } : this;
 
     private Waiter[] Without(int place) => [.. Waiters.Take(place), .. Waiters.Skip(place + 1)];
 
