@@ -87,7 +87,7 @@ internal sealed record LeaseQueue
     /// <summary>Adds a newcomer behind all others. One who repeats a request under a key, whose caller is away, takes the place that it has.</summary>
     internal LeaseQueue Enter(Waiter newcomer)
     {
-        int place = IndexOf(one => one.IsPaused && one.IsTwinOf(newcomer));
+        int place = IndexOf(one => one.IsPaused && newcomer.MayReplace(one));
         return place >= 0
             ? this with { Waiters = [.. Waiters.Take(place), newcomer, .. Waiters.Skip(place + 1)] }
             : this with { Waiters = newcomer.Converts is null ? [.. Waiters, newcomer] : [newcomer, .. Waiters] };
@@ -230,7 +230,7 @@ internal sealed record LeaseQueue
     internal LeaseQueue Pause(string node, bool isPaused)
     {
         int place = IndexOf(one => one.Node == node);
-        int twin = place >= 0 && isPaused ? IndexOf(one => one.Node != node && !one.IsPaused && one.IsTwinOf(Waiters[place])) : -1;
+        int twin = place >= 0 && isPaused ? IndexOf(one => one.Node != node && !one.IsPaused && one.MayReplace(Waiters[place])) : -1;
         return twin > place ? (this with { Waiters = [.. Waiters.Take(place), Waiters[twin], .. Waiters.Skip(place + 1).Where(one => one != Waiters[twin])] })
             : Update(node, one => one with { IsPaused = isPaused });
     }

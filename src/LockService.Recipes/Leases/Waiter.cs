@@ -43,6 +43,12 @@ internal sealed record Waiter
     /// <summary>Whether both are the same request.</summary>
     internal bool IsTwinOf(Waiter other) => Key is not null && Key.Name == other.Key?.Name;
 
+    /// <summary>
+    /// Whether it may take the place of another one. A key that was used again for other locks may not: it would stand before some caller at one lock and behind that
+    /// caller at the next, and each would wait for the other.
+    /// </summary>
+    internal bool MayReplace(Waiter other) => IsTwinOf(other) && (!IsJoint || Key == other.Key);
+
     /// <summary>About what it takes in the node.</summary>
     [JsonIgnore]
     internal int Bytes => 200 + (Lease.Value?.Length ?? 0) + (Lease.Metadata?.Sum(one => one.Key.Length + one.Value.Length) ?? 0);
