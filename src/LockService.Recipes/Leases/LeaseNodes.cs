@@ -100,6 +100,7 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
     internal override LeaseQueue? Settle(LeaseQueue? content, long zxid) => content is null ? null : content with
     {
         Endings = [],
+        Dropped = [],
         Limit = content.Limit is { IsSet: true, SetBy: 0 } limit ? limit with { SetBy = zxid } : content.Limit,
         Holders = content.Holders.Any(one => one.Token == 0 || one.Grant is not null)
             ? [.. content.Holders.Select(one => one with { Token = one.Token == 0 ? zxid : one.Token, Grant = null, Record = null, Rewrite = null })]
@@ -230,6 +231,11 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
         foreach (Waiter waiter in CalledBy(old, after))
         {
             services.Callers.Find(waiter.Node)?.Call(isDropped: !waiter.IsCalled);
+        }
+
+        foreach (string node in after.Dropped)
+        {
+            services.Callers.Find(node)?.Call(isDropped: true);
         }
 
         services.Overflow.Wake(path, after);

@@ -49,6 +49,10 @@ internal sealed record LeaseQueue
     [JsonIgnore]
     internal Ending[] Endings { get; init; } = [];
 
+    /// <summary>The nodes of waiters that are taken out with this write. One that came with it, too, is in no state that was stored, so that no comparison finds it.</summary>
+    [JsonIgnore]
+    internal string[] Dropped { get; init; } = [];
+
     /// <summary>Whether it says nothing, so that there is no node for it.</summary>
     [JsonIgnore]
     internal bool IsVacant => Holders.Length == 0 && Waiters.Length == 0 && Limit is not { IsSet: true };
@@ -87,6 +91,12 @@ internal sealed record LeaseQueue
     /// <summary>Adds a newcomer behind all others. One who repeats a request under a key, whose caller is away, takes the place that it has.</summary>
     internal LeaseQueue Enter(Waiter newcomer)
     {
+        if (newcomer.Key is not null && Array.Exists(Holders, one => one.Grant?.IsTwinOf(newcomer) == true))
+        {
+            // The same request gets its lease with this write, which cannot also prove that there is no record of it.
+            return this with { Dropped = [.. Dropped, newcomer.Node] };
+        }
+
         int place = IndexOf(one => one.IsPaused && newcomer.MayReplace(one));
         return place >= 0
             ? this with { Waiters = [.. Waiters.Take(place), newcomer, .. Waiters.Skip(place + 1)] }
@@ -105,6 +115,7 @@ internal sealed record LeaseQueue
 
         List<Holder> holders = [.. Holders];
         var waiters = new List<Waiter>(Waiters.Length);
+        string[] dropped = Dropped;
         int called = 0;
         bool isOpen = true;
         bool isChanged = false;
@@ -118,6 +129,7 @@ internal sealed record LeaseQueue
             if (waiter.Key is not null && holders.Exists(one => one.Grant?.IsTwinOf(waiter) == true))
             {
                 // The same request has its lease, and answers both callers.
+                dropped = [.. dropped, waiter.Node];
                 isChanged = true;
                 continue;
             }
@@ -157,7 +169,7 @@ internal sealed record LeaseQueue
             waiters = [.. Waiters.Select(one => places.GetValueOrDefault(one.Node)).OfType<Waiter>()];
         }
 
-        return !isChanged ? this : this with { Holders = [.. holders], Waiters = [.. waiters], Overtakings = overtakings };
+        return !isChanged ? this : this with { Holders = [.. holders], Waiters = [.. waiters], Overtakings = overtakings, Dropped = dropped };
     }
 
     /// <summary>Whether a waiter is called, or holds its lease already.</summary>
@@ -202,10 +214,9 @@ internal sealed record LeaseQueue
         }
 
         IEnumerable<Holder> left = Holders.Where(one => one != holder);
-        return this with
+        return Drop(one => one.Converts == holder.Node) with
         {
             Holders = ending.Delay is { } delay ? [.. left, delay] : [.. left],
-            Waiters = Waiters.Any(one => one.Converts == holder.Node) ? [.. Waiters.Where(one => one.Converts != holder.Node)] : Waiters,
             Endings = [.. Endings, ending],
             Value = null,
         };
@@ -236,11 +247,7 @@ internal sealed record LeaseQueue
     }
 
     /// <summary>Says how many permits there are. Who waits for more than that is dropped.</summary>
-    internal LeaseQueue SetLimit(PermitLimit? limit) => this with
-    {
-        Limit = limit,
-        Waiters = [.. Waiters.Where(one => one.Lease.Permits <= (limit?.Permits ?? 0))],
-    };
+    internal LeaseQueue SetLimit(PermitLimit? limit) => Drop(one => one.Lease.Permits > (limit?.Permits ?? 0)) with { Limit = limit };
 
     internal Holder? HolderOf(string node)
     {
@@ -277,7 +284,9 @@ internal sealed record LeaseQueue
         : null;
 
     /// <summary>Takes waiters out of the queue that have not asked for it.</summary>
-    private LeaseQueue Drop(Func<Waiter, bool> isDropped) => Waiters.Any(isDropped) ? this with { Waiters = [.. Waiters.Where(one => !isDropped(one))] } : this;
+    private LeaseQueue Drop(Func<Waiter, bool> isDropped) => Waiters.Any(isDropped)
+        ? this with { Waiters = [.. Waiters.Where(one => !isDropped(one))], Dropped = [.. Dropped, .. Waiters.Where(isDropped).Select(one => one.Node)] }
+        : this;
 
     private Waiter[] Without(int place) => [.. Waiters.Take(place), .. Waiters.Skip(place + 1)];
 
