@@ -302,7 +302,12 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
         if (isKept && !services.Draining.IsCancellationRequested)
         {
             await ShowAsync(caller).ConfigureAwait(false);
-            await Task.Delay(KeptFor, services.Clock, services.Draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // A lease that was granted as the caller left has to be timed from now on: nobody else does that.
+            var over = Task.Delay(KeptFor, services.Clock, services.Draining);
+            for (Task news = caller.Changed; caller.Lease is null && !over.IsCompleted; news = caller.Changed)
+            {
+                await Task.WhenAny(news, over).ConfigureAwait(false);
+            }
         }
 
         bool isParked = isKept && services.Draining.IsCancellationRequested;
