@@ -94,6 +94,12 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
             {
                 cancellation.ThrowIfCancellationRequested();
                 Task news = caller.Changed;
+                if (caller.Overflow is not null)
+                {
+                    // The session may be another one by now, and those who are taken along get this place, too.
+                    place = await services.Presence.OwnAsync(services.Lanes.NewDeadline()).ConfigureAwait(false);
+                }
+
                 await AskAsync(caller, place, mayWait).ConfigureAwait(false);
                 if (_admission.Status == WaiterStatus.InQueue)
                 {
