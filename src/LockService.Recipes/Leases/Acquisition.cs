@@ -179,6 +179,10 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
         if (_options.Liveness is { } liveness)
         {
             liveness.Changed += Show;
+            if (caller.IsPaused != caller.HasEnteredPaused)
+            {
+                Show();
+            }
         }
 
         try

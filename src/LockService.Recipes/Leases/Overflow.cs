@@ -76,7 +76,7 @@ internal sealed class Overflow
             }
 
             // It may be there, if nobody has heard what became of an earlier write.
-            queue = queue.Waiters.Any(one => one.Node == request.Node) || queue.HolderOf(request.Node) is not null ? queue : queue.Enter(request.WaiterAt(0, place));
+            queue = queue.Waiters.Any(one => one.Node == request.Node) || queue.HolderOf(request.Node) is not null ? queue : queue.Enter(behind[followers.Count].EnterAt(0, place));
             followers.Add(behind[followers.Count]);
         }
 

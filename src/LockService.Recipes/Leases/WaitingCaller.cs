@@ -36,8 +36,19 @@ internal sealed class WaitingCaller(LeaseRequest request, long enteredAt)
     /// <summary>Whether it is to be granted nothing for the moment.</summary>
     internal bool IsPaused => IsAway || request.Options.Liveness is { IsSuspected: true };
 
+    /// <summary>Whether it was so when it stepped into its queues.</summary>
+    internal bool HasEnteredPaused { get; private set; }
+
     /// <summary>Completes when there is something to look at. To be taken before looking.</summary>
     internal Task Changed => _changed.Task;
+
+    /// <summary>The caller as it steps into the queue of one of its resources. One that has just asked is there; one that has waited for room may have fallen silent.</summary>
+    internal Waiter EnterAt(int resource, string place)
+    {
+        Waiter waiter = request.WaiterAt(resource, place);
+        HasEnteredPaused = resource == 0 ? Overflow is not null && IsPaused : HasEnteredPaused;
+        return HasEnteredPaused ? waiter with { IsPaused = true } : waiter;
+    }
 
     /// <summary>It has its lease. Only the first word counts, since that knows best since when.</summary>
     /// <param name="held">The lease.</param>
