@@ -7728,18 +7728,18 @@ paths:
           description: 'The kind of resource, as in its route; all if left out.'
           schema:
             enum:
-              - locks
-              - semaphores
-              - elections
-              - groups
-              - counters
               - barriers
               - config
-              - once
-              - rate-limits
+              - counters
+              - elections
               - fences
+              - groups
+              - locks
+              - once
               - queues
+              - rate-limits
               - schedules
+              - semaphores
             type: string
         - name: name
           in: query

@@ -10930,7 +10930,7 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description The kind of resource, as in its route; all if left out. */
-                kind?: "locks" | "semaphores" | "elections" | "groups" | "counters" | "barriers" | "config" | "once" | "rate-limits" | "fences" | "queues" | "schedules";
+                kind?: "barriers" | "config" | "counters" | "elections" | "fences" | "groups" | "locks" | "once" | "queues" | "rate-limits" | "schedules" | "semaphores";
                 /** @description The resource; needs `kind`. All of the kind if left out. */
                 name?: string;
                 /** @description Who asked; everybody if left out. */

@@ -11,6 +11,7 @@ internal static class AccessSetup
 {
     internal static void AddAccess(this WebApplicationBuilder builder, AccessOptions options)
     {
+        builder.Services.AddSingleton<ResourceKinds>();
         if (!options.IsOn)
         {
             return;

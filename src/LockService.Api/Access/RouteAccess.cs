@@ -35,6 +35,12 @@ internal enum PublicArea
     Console,
 }
 
+/// <summary>The kinds of resources, as groups of routes name them when they are mapped.</summary>
+internal sealed class ResourceKinds
+{
+    internal SortedSet<string> All { get; } = new(StringComparer.Ordinal);
+}
+
 /// <summary>Declares what endpoints need.</summary>
 internal static class RouteAccessExtensions
 {
@@ -45,5 +51,13 @@ internal static class RouteAccessExtensions
     /// <param name="area">Where operators can open it to everybody.</param>
     /// <param name="isNamedInPath">False if <see cref="ForeignName"/> makes the names of the resources.</param>
     internal static TBuilder WithPermission<TBuilder>(this TBuilder endpoints, string? kind, Verb? verb = null, PublicArea? area = null, bool isNamedInPath = true)
-        where TBuilder : IEndpointConventionBuilder => endpoints.WithMetadata(new RouteAccess(kind, verb, area, isNamedInPath));
+        where TBuilder : IEndpointConventionBuilder
+    {
+        if (endpoints is IEndpointRouteBuilder group && kind is not (null or RouteAccess.Service))
+        {
+            group.ServiceProvider.GetRequiredService<ResourceKinds>().All.Add(kind);
+        }
+
+        return endpoints.WithMetadata(new RouteAccess(kind, verb, area, isNamedInPath));
+    }
 }

@@ -31,9 +31,6 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
     /// <summary>When it was answered at the latest; null for until now.</summary>
     private DateTimeOffset? Until { get; init; }
 
-    private static readonly string[] s_kinds =
-        ["locks", "semaphores", "elections", "groups", "counters", "barriers", "config", "once", "rate-limits", "fences", "queues", "schedules"];
-
     public static ValueTask<AuditQuery> BindAsync(HttpContext context)
     {
         IQueryCollection query = context.Request.Query;
@@ -46,9 +43,10 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
             Since = ReadTime(query, SinceParameter, errors) ?? default,
             Until = ReadTime(query, UntilParameter, errors),
         };
-        if (asked.Kind is null ? asked.Name is not null : !s_kinds.Contains(asked.Kind))
+        SortedSet<string> kinds = context.RequestServices.GetRequiredService<ResourceKinds>().All;
+        if (asked.Kind is null ? asked.Name is not null : !kinds.Contains(asked.Kind))
         {
-            errors.Add(KindParameter, $"must be one of {string.Join(", ", s_kinds)}.");
+            errors.Add(KindParameter, $"must be one of {string.Join(", ", kinds)}.");
         }
 
         if (asked.Name is not null)
@@ -67,7 +65,7 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        var kind = new OpenApiSchema { Type = JsonSchemaType.String, Enum = [.. s_kinds.Select(one => (JsonNode)one)] };
+        var kind = new OpenApiSchema { Type = JsonSchemaType.String, Enum = [.. builder.ApplicationServices.GetRequiredService<ResourceKinds>().All.Select(one => (JsonNode)one)] };
         var name = new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1, MaxLength = ResourceNames.MaxLength, Pattern = ResourceNames.Pattern };
         builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, KindParameter, "The kind of resource, as in its route; all if left out.", kind));
         builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, NameInPath.Parameter, "The resource; needs `kind`. All of the kind if left out.", name));
