@@ -16,6 +16,9 @@ internal sealed class NativeTurn(LeaseServices services, LeaseRequest request, O
     private readonly TimeSpan _step = services.Options.SessionTimeout;
     private bool _hasWaited;
 
+    /// <summary>The version of the lease before the write with the request's record; -1 until that is sent.</summary>
+    private int _unrecorded = -1;
+
     private TimeSpan Left => request.Options.Wait - services.Clock.GetElapsedTime(arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
     /// <param name="grant">The lease, of which nobody knows yet.</param>
@@ -42,6 +45,7 @@ internal sealed class NativeTurn(LeaseServices services, LeaseRequest request, O
             if (_hasWaited || record is not null || services.Clock.GetElapsedTime(granted) > grant.Ttl / 4)
             {
                 var terms = new RenewTerms(grant.Ttl, MayShorten: true, services.Clock.GetElapsedTime(arrived));
+                _unrecorded = record is null ? -1 : services.Leases.Known(request.Lease.Path)?.Version ?? 0;
                 if (await RenewAsync(terms, record).ConfigureAwait(false) is not { } renewed)
                 {
                     // The same request was carried out elsewhere, and is answered from its record.
@@ -96,8 +100,9 @@ internal sealed class NativeTurn(LeaseServices services, LeaseRequest request, O
     private Task<LockGrant?> RenewAsync(RenewTerms terms, OutcomeRecord? along) =>
         new Renewal(services, request.Lease, terms, along).RunAsync(services.Lanes.NewDeadline(), CancellationToken.None);
 
+    /// <summary>A lease whose record was written stays: a repetition may have been told of it.</summary>
     private Task ReleaseAsync() => services.EndAsync(
-        request.Lease, request.RecordAt(0), new Ending(request.Node) { Reopens = true }, services.Lanes.NewDeadline());
+        request.Lease, request.RecordAt(0), new Ending(request.Node, Version: _unrecorded) { Reopens = true }, services.Lanes.NewDeadline());
 
     private static StoreUnavailableException Lost() => new("The place in a queue was lost.");
 }

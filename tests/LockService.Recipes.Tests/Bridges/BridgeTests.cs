@@ -184,6 +184,29 @@ public sealed class BridgeTests
         Assert.Empty((await locks.GetAsync("other", default)).Waiters);
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Who_asks_again_after_an_unknown_outcome_keeps_the_lease_of_which_it_is_told(bool isWritten) => Scenario.PlayAsync(async site =>
+    {
+        static AcquireOptions Keyed() => s_wait with { Ttl = TimeSpan.FromHours(1), Key = new KeyedRequest("test", "key", new byte[32]) };
+        VirtualNetwork network = site.NewNetwork();
+        await using Coordination first = site.StartWithoutUpkeep(Bridged, network);
+        Locks second = site.Start(Bridged).Locks;
+        string holder = await EnterAsync(site, "report");
+        Task<AcquireResult> waiting = first.Locks.AcquireAsync("report", Keyed(), default);
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        network.Strike(isWritten ? nameof(network.DropNextReply) : nameof(network.CutBeforeForwarding), RequestKind.Multi);
+        network.Refuse(TimeSpan.FromSeconds(4));
+
+        await site.Observer.DeleteAsync(holder);
+        await Assert.ThrowsAsync<EffectUnknownException>(() => waiting);
+        LockGrant grant = await Instances.GrantedAsync(second.AcquireAsync("report", Keyed(), default));
+        await site.PassAsync(TimeSpan.FromSeconds(20));
+
+        Assert.NotNull(await second.GetLeaseAsync(grant.LeaseId, default));
+    });
+
     private static CoordinationOptions Bridged(CoordinationOptions options) => options with { Bridges = [new Bridge("report*", NativeRecipe.InterProcessReadWriteLock, Folder)] };
 
     /// <summary>A native client contends for a lock.</summary>
