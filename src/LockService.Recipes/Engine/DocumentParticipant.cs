@@ -104,6 +104,12 @@ internal sealed class DocumentParticipant<T, TOutcome>(
     {
         _line.Turns.Wrote(_sentAt!.Value);
         _line.Know(_isChanged ? kind.After(_read, _written, written) : _read);
+        ConcludeLate(written);
+    }
+
+    /// <summary>Callers of this instance get no notice of what it grants them: they hear of it here, or never.</summary>
+    internal override void ConcludeLate(CommitResult written)
+    {
         if (_isChanged)
         {
             kind.Dependents?.Conclude(Resource, _read.Content, _written, written);

@@ -248,6 +248,23 @@ public sealed class MultiLockFaultTests
         Assert.Empty(await site.Observer.ContendersAsync("c"));
     });
 
+    [Fact]
+    public Task Who_is_granted_a_lock_by_a_release_that_is_answered_too_late_hears_of_it() => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork network = site.NewNetwork();
+        await using Coordination instance = site.StartWithoutUpkeep(network: network);
+        LockGrant held = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
+        Task<AcquireResult> next = instance.Locks.AcquireAsync("a", s_wait with { Wait = TimeSpan.FromMinutes(10) }, default);
+        await site.PassAsync(2 * s_stall);
+        network.StallAtNext(RequestKind.Multi, 2.8 * s_stall);
+
+        await Assert.ThrowsAsync<EffectUnknownException>(() => instance.MultiLocks.ReleaseAsync(held.LeaseId, null));
+        await site.PassAsync(TimeSpan.FromMinutes(1));
+
+        Assert.True(next.IsCompleted);
+        Assert.IsType<AcquireResult.Granted>(await next);
+    });
+
     private static async Task HeldOnlyByAsync(ZooKeeperClient observer, LockGrant grant)
     {
         foreach (LockMember one in grant.Locks!)

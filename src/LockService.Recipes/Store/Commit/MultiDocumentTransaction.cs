@@ -53,8 +53,8 @@ internal sealed class MultiDocumentTransaction(RecipeServices services, IEnumera
                     return null;
                 }
 
-                var unit = new AtomicWrite(_parts[0].Resource);
                 TransactionParticipant[] used = Array.FindAll(_parts, part => part.IsUsed);
+                var unit = new AtomicWrite(_parts[0].Resource) { Unclaimed = late => Array.ForEach(used, part => part.ConcludeLate(late)) };
                 Array.ForEach(used, part => part.AddTo(unit));
                 if (unit.Need == UnitNeed.New)
                 {

@@ -38,4 +38,9 @@ internal abstract class TransactionParticipant(string resource)
     internal virtual void Conclude(CommitResult written)
     {
     }
+
+    /// <summary>It has happened after its caller was told that nobody knows. The turn in the line is over by then.</summary>
+    internal virtual void ConcludeLate(CommitResult written)
+    {
+    }
 }
