@@ -369,7 +369,7 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
         [
             .. after.Waiters.Where(one => one.IsCalled && former.GetValueOrDefault(one.Node) is not { IsCalled: true }),
             .. former.Values.ExceptBy(after.Waiters.Select(one => one.Node), one => one.Node)
-                .Where(one => after.Holders.All(holder => holder.Node != one.Node && holder.Grant?.Node != one.Node) && !_gone.ContainsKey(one.Place) && !_gone.ContainsKey(one.Node)).Select(one => one with { IsCalled = false }),
+                .Where(one => after.Holders.All(holder => holder.Node != one.Node && holder.Grant?.Node != one.Node) && !_gone.ContainsKey(one.Place)).Select(one => one with { IsCalled = false }),
         ];
     }
 }

@@ -122,6 +122,23 @@ public sealed class RepeatedWaiterTests
         Assert.True(behind.IsCompletedSuccessfully);
     });
 
+    [Fact]
+    public Task A_waiter_whose_key_was_used_for_another_lock_meanwhile_hears_of_it_when_its_turn_comes() => Scenario.PlayAsync(async site =>
+    {
+        (Coordination first, Coordination second) = (site.Start(), site.Start());
+        LockGrant held = await Instances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
+        Task<AcquireResult> waiting = first.Locks.AcquireAsync("a", Keyed("ann"), default);
+        await site.PassAsync(s_second);
+        await Instances.GrantedAsync(second.Locks.AcquireAsync("b", Keyed("ann", body: 1), default));
+
+        await second.Locks.ReleaseAsync("a", held.LeaseId);
+        await site.PassAsync(30 * s_second);
+
+        Assert.Empty(await site.Observer.ContendersAsync("a"));
+        Assert.True(waiting.IsCompleted);
+        await Assert.ThrowsAsync<IdempotencyMismatchException>(() => waiting);
+    });
+
     private static AcquireOptions Keyed(string owner, byte body = 0) =>
         s_wait with { Owner = owner, Key = new KeyedRequest("test", owner, Enumerable.Repeat(body, 32).ToArray()) };
 }
