@@ -151,8 +151,9 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
         {
             _admission.Status = WaiterStatus.Open;
         }
-        catch (CoordinationException e) when (e is not EffectUnknownException && caller.Overflow is null)
+        catch (CoordinationException e) when (e is not EffectUnknownException && caller.Overflow is null && !caller.IsQueued)
         {
+            // Nobody can have taken it along into the queue.
             _admission.Status = WaiterStatus.Out;
             throw;
         }

@@ -1,4 +1,5 @@
 using LockService.Recipes.Leases;
+using LockService.Recipes.Store;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
@@ -155,6 +156,32 @@ public sealed class OverflowTests
         await site.PassAsync(TimeSpan.FromMinutes(2));
 
         Assert.Equal(TaskStatus.RanToCompletion, late.Status);
+    });
+
+    [Fact]
+    public Task Who_is_taken_along_while_its_own_last_look_fails_leaves_the_queue() => Scenario.PlayAsync(async site =>
+    {
+        (Coordination holding, Coordination waiting) = (site.Start(), site.Start());
+        using var crowd = new CancellationTokenSource();
+        await FillAsync(site, holding, crowd.Token);
+        _ = waiting.Locks.AcquireAsync("l", Options(100), default);
+        Task<AcquireResult> late = waiting.Locks.AcquireAsync("l", Options(1000) with { Wait = TimeSpan.FromSeconds(3) }, default);
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+
+        // The line is busy before the write of the first one, and for too long between that and the look of the second one.
+        using (ExclusiveTurn before = waiting.Held.Of(LeaseKind.Lock).Queues.Borrow("l").Join()!)
+        {
+            await crowd.CancelAsync();
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            using ExclusiveTurn between = waiting.Held.Of(LeaseKind.Lock).Queues.Borrow("l").Join()!;
+            await site.PassAsync(TimeSpan.FromSeconds(1.1));
+            before.Dispose();
+            await site.PassAsync(TimeSpan.FromSeconds(4));
+        }
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => late);
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        Assert.Equal(["100"], (await site.Observer.QueueAsync("l")).Waiters.Select(one => one.Lease.Owner));
     });
 
     /// <returns>The lease behind which the queue is full.</returns>
