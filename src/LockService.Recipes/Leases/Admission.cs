@@ -53,7 +53,7 @@ internal sealed class Admission(LeaseServices services, LeaseRequest request)
             bool isThere = next[i].Waiters.Any(one => one.Node == request.Node) || next[i].HolderOf(request.Node) is not null;
             LeaseQueue entered = isThere ? next[i] : next[i].Enter(caller.EnterAt(i, place));
             next[i] = entered.Advance();
-            if (mayWait && request.Conversion is null && entered.Waiters.Length > queues[i].Waiters.Length
+            if (mayWait && request.Conversion is null && entered.Waiters.Length > queues[i].Waiters.Length && !queues[i].HasRoomForTwin(entered.Waiters[^1])
                 && (services.Overflow.IsBehind(request.Resources[i].Path, caller) || (queues[i].IsFull && !next[i].IsReadyFor(request.Node))))
             {
                 (Status, FullPath) = (WaiterStatus.Full, request.Resources[i].Path);

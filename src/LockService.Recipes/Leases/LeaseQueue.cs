@@ -88,6 +88,12 @@ internal sealed record LeaseQueue
         return queue.Limit is { } limit && (wanted ?? limit.Permits) == limit.Permits && permits <= limit.Permits;
     }
 
+    /// <summary>
+    /// Whether a newcomer repeats a request that stands here, and may step in although there is no room for others: outside it could not take the place of that one
+    /// (<see cref="Pause"/>). A quarter more is allowed for that.
+    /// </summary>
+    internal bool HasRoomForTwin(Waiter newcomer) => newcomer.Key is not null && Array.Exists(Waiters, newcomer.MayReplace) && Filling < 1.25;
+
     /// <summary>Adds a newcomer behind all others. One who repeats a request under a key, whose caller is away, takes the place that it has.</summary>
     internal LeaseQueue Enter(Waiter newcomer)
     {

@@ -184,6 +184,29 @@ public sealed class OverflowTests
         Assert.Equal(["100"], (await site.Observer.QueueAsync("l")).Waiters.Select(one => one.Lease.Owner));
     });
 
+    [Fact]
+    public Task Who_asks_again_at_a_full_queue_before_the_broken_connection_is_noticed_keeps_its_place() => Scenario.PlayAsync(async site =>
+    {
+        (Coordination first, Coordination second) = (site.Start(), site.Start());
+        static AcquireOptions Keyed() => Options(1000) with { Key = new KeyedRequest("test", "key", new byte[32]) };
+        LockGrant held = await GrantedAsync(second, 0);
+        using var connection = new CancellationTokenSource();
+        _ = first.Locks.AcquireAsync("l", Keyed(), connection.Token);
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        _ = Enumerable.Range(1, Room + 5).Select(number => second.Locks.AcquireAsync("l", Options(number), default)).ToList();
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+
+        Task<AcquireResult> again = second.Locks.AcquireAsync("l", Keyed(), default);
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        await connection.CancelAsync();
+        await site.PassAsync(TimeSpan.FromSeconds(15));
+        await second.Locks.ReleaseAsync("l", held.LeaseId);
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+
+        Assert.Equal("1000", Assert.Single((await site.Observer.QueueAsync("l")).Holders).Owner);
+        Assert.IsType<AcquireResult.Granted>(await again);
+    });
+
     /// <returns>The lease behind which the queue is full.</returns>
     private static async Task<LockGrant> FillAsync(VirtualSite site, Coordination instance, CancellationToken leave)
     {
