@@ -128,11 +128,18 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
     /// <param name="deadline">By when it must be done.</param>
     /// <param name="record">What is created along with it, if it changes anything; null for nothing.</param>
     /// <param name="endsWrite">Whether no other change may follow in the same write, since the answer tells the version.</param>
-    internal Task<DocumentAnswer<bool>> ChangeOneAsync(LeaseResource resource, Func<LeaseQueue, LeaseQueue?> decide, Deadline deadline, OutcomeRecord? record = null, bool endsWrite = false) =>
+    /// <param name="isProvisional">Whether what was decided is only a first step, which proves that there is no record, and leaves none. Default: it is not.</param>
+    internal Task<DocumentAnswer<bool>> ChangeOneAsync(
+        LeaseResource resource, Func<LeaseQueue, LeaseQueue?> decide, Deadline deadline, OutcomeRecord? record = null, bool endsWrite = false, Func<bool>? isProvisional = null) =>
         Of(resource.Kind).Queues.ChangeAsync(
             resource.Name,
             new DocumentChange<LeaseQueue?, bool>(
-                present => decide(present.Content ?? LeaseQueue.Empty) is { } next ? new(true, next, true) : new(false, present.Content, false), endsWrite, deadline, record),
+                present => decide(present.Content ?? LeaseQueue.Empty) is { } next
+                    ? new(true, next, true) { IsProvisional = isProvisional?.Invoke() == true }
+                    : new(false, present.Content, false),
+                endsWrite,
+                deadline,
+                record),
             CancellationToken.None);
 
     /// <summary>Ends a lease on all that it is on. The next waiters get what becomes free in the same write.</summary>

@@ -194,9 +194,12 @@ public sealed class Semaphores
                         return result == RemoveResult.Removed ? queue.SetLimit(null) : null;
                     },
                     deadline,
-                    isUsed ? null : record).ConfigureAwait(false);
-                if (result == RemoveResult.Removed && isUsed)
+                    record,
+                    isProvisional: () => isUsed).ConfigureAwait(false);
+                if (result == RemoveResult.Removed && isUsed && record is null or { IsDone: true })
                 {
+                    // The record comes with the end of the leases.
+                    record?.Reset();
                     await new ForceRelease(_services, resource, force!, record).RunAsync(deadline).ConfigureAwait(false);
                 }
 

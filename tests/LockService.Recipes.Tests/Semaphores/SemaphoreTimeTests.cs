@@ -24,6 +24,25 @@ public sealed class SemaphoreTimeTests
         Assert.Equal(0, (await one.GetAsync("s", default))!.Available);
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_removal_by_force_under_a_key_ends_all_leases_and_happens_once(bool isUsed) => Scenario.PlayAsync(async site =>
+    {
+        Semaphores semaphores = site.Start().Semaphores;
+        Task<RemoveResult> RemoveAsync() =>
+            semaphores.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, new KeyedRequest("test", "key", new byte[32]));
+        await semaphores.SetAsync("s", new SemaphoreSettings(1), StateCondition.None, null, default);
+        await (isUsed ? SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(), default)) : Task.CompletedTask);
+
+        Assert.Equal(RemoveResult.Removed, await RemoveAsync());
+
+        Assert.Empty((await site.Observer.QueueAsync("s", "semaphores")).Holders);
+        PermitGrant later = await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(limit: 1), default));
+        Assert.Equal(RemoveResult.Removed, await RemoveAsync());
+        Assert.NotNull(await semaphores.RenewAsync("s", later.LeaseId, null, null, default));
+    });
+
     /// <summary>The limit is lowered at one moment after the other of an acquisition through another instance.</summary>
     [Fact]
     public Task M2_nothing_is_granted_on_a_limit_that_was_lowered_meanwhile() => Scenario.PlayAsync(async site =>

@@ -19,4 +19,7 @@ internal abstract class UnitPart
 
     /// <summary>The unit was committed, or refused because of this part.</summary>
     internal void Settle(CommitResult result) => (IsDone, Refusal, Zxid) = (result.Committed, result.Error, result.Zxid);
+
+    /// <summary>Its unit has undone it, and it is to be part of another one.</summary>
+    internal void Reset() => (IsDone, Zxid) = (false, 0);
 }
