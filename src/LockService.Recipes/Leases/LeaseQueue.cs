@@ -61,7 +61,10 @@ internal sealed record LeaseQueue
     [JsonIgnore]
     internal IReadOnlyList<Waiter> InTurn => PriorityOrder.Of(Waiters, Overtakings);
 
-    /// <summary>Permits that are out. Of a pool count the members: one that was taken out of it while it was held keeps none of the others from being granted.</summary>
+    /// <summary>
+    /// Permits that are out. Of a pool count the members, and permits from before it was one. A member that was taken out of it while it was held keeps none of the
+    /// others from being granted.
+    /// </summary>
     [JsonIgnore]
     internal int Held => HeldBy(Holders);
 
@@ -283,7 +286,7 @@ internal sealed record LeaseQueue
     }
 
     private int HeldBy(IReadOnlyCollection<Holder> holders) =>
-        Limit?.Members is { } members ? holders.SelectMany(one => one.Members ?? []).Count(members.Contains) : holders.Sum(one => one.Permits);
+        Limit?.Members is { } members ? holders.Sum(one => one.Members?.Count(members.Contains) ?? one.Permits) : holders.Sum(one => one.Permits);
 
     private string[]? Allot(int permits, List<Holder> holders) => Limit?.Members is { } members
         ? [.. members.Except(holders.SelectMany(one => one.Members ?? [])).Take(permits)]

@@ -43,6 +43,19 @@ public sealed class SemaphoreTimeTests
         Assert.NotNull(await semaphores.RenewAsync("s", later.LeaseId, null, null, default));
     });
 
+    [Fact]
+    public Task Permits_that_were_out_before_a_semaphore_became_a_pool_count() => Scenario.PlayAsync(async site =>
+    {
+        Semaphores semaphores = site.Start().Semaphores;
+        PermitGrant held = await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(2, limit: 2), default));
+
+        await semaphores.SetAsync("s", new SemaphoreSettings(2) { Members = ["a", "b"] }, StateCondition.None, null, default);
+
+        Assert.IsType<PermitResult.NoPermits>(await semaphores.AcquireAsync("s", SemaphoreTests.Permits(), default));
+        await semaphores.ReleaseAsync("s", held.LeaseId, null);
+        await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(2), default));
+    });
+
     /// <summary>The limit is lowered at one moment after the other of an acquisition through another instance.</summary>
     [Fact]
     public Task M2_nothing_is_granted_on_a_limit_that_was_lowered_meanwhile() => Scenario.PlayAsync(async site =>
