@@ -88,6 +88,9 @@ public sealed record AcquireOptions
     /// <summary>Of a semaphore, how many permits there shall be if nobody has said it yet; null if the caller does not say it.</summary>
     internal int? Limit { get; init; }
 
+    /// <summary>Whether a caller that cancels was answered without the lease, so that it does not ask again under its key; null if it never is.</summary>
+    internal Func<bool>? IsAnswered { get; init; }
+
     internal static void ThrowIfInvalidTtl(TimeSpan ttl)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(ttl, TimeSpan.FromMilliseconds(500));

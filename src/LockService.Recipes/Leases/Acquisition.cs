@@ -308,7 +308,8 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
     /// <summary>The caller has gone: it leaves the queues, and gives back what was granted. One that may come again keeps what it has for a while.</summary>
     private async Task LeaveAsync(WaitingCaller caller, bool mayReturn)
     {
-        bool isKept = mayReturn && request.Record is not null && caller.Lease is null;
+        bool mayRepeat = request.Record is not null && _options.IsAnswered?.Invoke() != true;
+        bool isKept = mayReturn && mayRepeat && caller.Lease is null;
         caller.IsAway |= isKept;
         if (isKept && !services.Draining.IsCancellationRequested)
         {
@@ -327,13 +328,13 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
             request.Resources,
             queues => [.. queues.Select((queue, i) =>
             {
-                LeaseQueue left = request.Record is not null ? queue : queue.End(new Ending(request.Node) { IsSecondary = i > 0 });
+                LeaseQueue left = mayRepeat ? queue : queue.End(new Ending(request.Node) { IsSecondary = i > 0 });
                 left = isParked ? ParkedWaiters.Park(left, request.Node) : left.Leave(request.Node);
                 return ReferenceEquals(left, queue) ? queue : left.Advance();
             })],
             services.Lanes.NewDeadline()).ConfigureAwait(false);
         services.Callers.Remove(caller);
-        if (request.Record is not null && caller.Lease is { } kept)
+        if (mayRepeat && caller.Lease is { } kept)
         {
             Observe(kept);
         }

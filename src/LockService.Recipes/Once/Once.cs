@@ -127,13 +127,20 @@ public sealed class Once
     private async Task<OnceResult> WaitAsync(string key, AcquireOptions options, long after, CancellationToken cancellation)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task<AcquireResult> turn = _leases.AcquireAsync(key, LockMode.Exclusive, options, either.Token);
+        bool isAnswered = false;
+        Task<AcquireResult> turn = _leases.AcquireAsync(key, LockMode.Exclusive, options with { IsAnswered = () => isAnswered }, either.Token);
         Task<OnceResult> value = HearAsync(key, after, either.Token);
         if (await Task.WhenAny(turn, value).ConfigureAwait(false) == value && value.IsCompletedSuccessfully)
         {
             // The waiter leaves its place; a lease that came at the same moment is given back.
+            isAnswered = true;
             await either.CancelAsync().ConfigureAwait(false);
             await ((Task)turn).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (turn.IsCompletedSuccessfully && await turn.ConfigureAwait(false) is AcquireResult.Granted(var grant))
+            {
+                _services.Calls.Run(() => _leases.ReleaseAsync(_leases.Find(key, grant.LeaseId), key: null));
+            }
+
             return await value.ConfigureAwait(false);
         }
 

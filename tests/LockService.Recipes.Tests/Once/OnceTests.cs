@@ -1,4 +1,5 @@
 using System.Text;
+using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
 
@@ -79,6 +80,26 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
 
         Assert.True(Loader(next!).FencingToken > loader.FencingToken, "tokens rise");
     }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public Task Who_is_told_the_value_gives_back_the_turn_that_came_with_it(bool hasKey, bool isElsewhere) => Scenario.PlayAsync(async site =>
+    {
+        Once loading = site.Start().Once;
+        Once waiting = isElsewhere ? site.Start().Once : loading;
+        LockGrant loader = Loader(await loading.GetAsync("k", s_patient, default));
+        Task<OnceResult> next = waiting.GetAsync("k", s_patient with { Key = hasKey ? new KeyedRequest("test", "key", new byte[32]) : null }, default);
+        await site.PassAsync(TimeSpan.FromSeconds(5));
+
+        await loading.PublishAsync("k", loader.LeaseId, "1"u8.ToArray(), TimeSpan.FromSeconds(2), null, default);
+        Assert.Equal("1", Value(await next));
+        await site.PassAsync(TimeSpan.FromSeconds(5));
+
+        Loader(await loading.GetAsync("k", s_patient with { Wait = TimeSpan.Zero }, default));
+    });
 
     private static LockGrant Loader(OnceResult result) => Assert.IsType<OnceResult.Loader>(result).Grant;
 
