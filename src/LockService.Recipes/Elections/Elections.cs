@@ -104,7 +104,15 @@ public sealed class Elections
                 bool leads = false;
                 await (lease is null ? Task.CompletedTask : _services.ChangeOneAsync(
                     lease.Resource, queue => (leads = queue.HolderOf(lease.Node) is not null) ? queue with { Value = text } : null, deadline, record)).ConfigureAwait(false);
-                return leads && await ReadAsync(lease!).ConfigureAwait(false) is { } leading ? leading with { Value = value } : null;
+                try
+                {
+                    return leads && await ReadAsync(lease!).ConfigureAwait(false) is { } leading ? leading with { Value = value } : null;
+                }
+                catch (StoreUnavailableException e)
+                {
+                    // That would say that nothing was done.
+                    throw new EffectUnknownException("The value was changed, but the lease could not be read.", e);
+                }
             },
             async (_, _) =>
             {

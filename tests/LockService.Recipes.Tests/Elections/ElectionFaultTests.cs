@@ -70,6 +70,24 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
         Assert.False(network.IsFaultWaiting, "the renewal was not done");
     });
 
+    [Fact]
+    public Task A_value_that_was_proclaimed_is_not_answered_as_if_it_was_not() => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork network = site.NewNetwork();
+        Elections here = site.Start(network: network).Elections;
+        Leadership leader = await ElectionTests.ElectedAsync(here.CampaignAsync("e", ElectionTests.Candidate("a"), default));
+        await site.PassAsync(TimeSpan.FromSeconds(1.3));
+        // The instance knows the queue then, and reads nothing before its next write.
+        await here.ProclaimAsync("e", leader.LeaseId, "1"u8.ToArray(), null, default);
+        network.CutBeforeForwarding(RequestKind.MultiRead);
+        network.Refuse(TimeSpan.FromMinutes(1));
+
+        Exception? failure = await Record.ExceptionAsync(() => here.ProclaimAsync("e", leader.LeaseId, "2"u8.ToArray(), null, default));
+
+        Assert.Equal("2", (await site.Observer.QueueAsync("e", "elections")).Value);
+        Assert.IsType<EffectUnknownException>(failure);
+    });
+
     private static Task StandAsync(TestInstance instance, params string[] candidates) => Eventually.TrueAsync(
         $"{string.Join(", ", candidates)} stand", async () => (await instance.Elections.GetAsync("e", default)).Candidates.SequenceEqual(candidates));
 }
