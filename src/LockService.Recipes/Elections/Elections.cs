@@ -203,7 +203,8 @@ public sealed class Elections
         await (lease is null ? Task.CompletedTask : _services.ChangeOneAsync(
             lease.Resource, queue => (leads = queue.HolderOf(lease.Node) is not null) ? queue with { Value = asked.Value } : null, deadline)).ConfigureAwait(false);
         return leads
-            ? await new Renewal(_services, lease!, new RenewTerms(asked.Ttl, MayShorten: false) { IsTakenAgain = true }, record).RunAsync(deadline, CancellationToken.None).ConfigureAwait(false)
+            ? await new Renewal(_services, lease!, new RenewTerms(asked.Ttl, MayShorten: false) { IsTakenAgain = true }, record).RunAsync(deadline, CancellationToken.None)
+                .AfterEffectAsync("The value was changed, but the lease could not be renewed.").ConfigureAwait(false)
             : null;
     });
 

@@ -88,6 +88,22 @@ public sealed class ElectionFaultTests(ZooKeeperFixture zookeeper) : IClassFixtu
         Assert.IsType<EffectUnknownException>(failure);
     });
 
+    [Fact]
+    public Task A_leader_that_came_again_with_another_value_is_not_told_that_nothing_was_done() => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork network = site.NewNetwork();
+        (Elections here, Elections elsewhere) = (site.Start(network: network).Elections, site.Start().Elections);
+        await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+        {
+            CampaignOptions options = ElectionTests.Candidate("a") with { Ttl = TimeSpan.FromHours(1) };
+            Leadership leader = await ElectionTests.ElectedAsync(elsewhere.CampaignAsync(name, options, default));
+
+            Exception? failure = await interrupt(() => here.CampaignAsync(name, options with { LeaseId = leader.LeaseId, Value = "2"u8.ToArray() }, default));
+
+            Assert.False(failure is StoreUnavailableException && (await site.Observer.QueueAsync(name, "elections")).Value == "2", name);
+        });
+    });
+
     private static Task StandAsync(TestInstance instance, params string[] candidates) => Eventually.TrueAsync(
         $"{string.Join(", ", candidates)} stand", async () => (await instance.Elections.GetAsync("e", default)).Candidates.SequenceEqual(candidates));
 }
