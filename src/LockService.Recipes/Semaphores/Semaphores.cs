@@ -200,7 +200,8 @@ public sealed class Semaphores
                 {
                     // The record comes with the end of the leases.
                     record?.Reset();
-                    await new ForceRelease(_services, resource, force!, record).RunAsync(deadline).ConfigureAwait(false);
+                    await new ForceRelease(_services, resource, force!, record).RunAsync(deadline)
+                        .AfterEffectAsync("The semaphore was removed, but its leases could not be ended.").ConfigureAwait(false);
                 }
 
                 return result;

@@ -44,6 +44,22 @@ public sealed class SemaphoreTimeTests
     });
 
     [Fact]
+    public Task A_removal_by_force_that_has_begun_is_not_answered_as_if_it_had_not() => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork network = site.NewNetwork();
+        (Semaphores here, Semaphores elsewhere) = (site.Start(network: network).Semaphores, site.Start().Semaphores);
+        await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+        {
+            await elsewhere.SetAsync(name, new SemaphoreSettings(1), StateCondition.None, null, default);
+            await SemaphoreTests.GrantedAsync(elsewhere.AcquireAsync(name, SemaphoreTests.Permits(), default));
+
+            Exception? failure = await interrupt(() => here.RemoveAsync(name, new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null));
+
+            Assert.False(failure is StoreUnavailableException && (await site.Observer.QueueAsync(name, "semaphores")).Limit is null, name);
+        });
+    });
+
+    [Fact]
     public Task Permits_that_were_out_before_a_semaphore_became_a_pool_count() => Scenario.PlayAsync(async site =>
     {
         Semaphores semaphores = site.Start().Semaphores;
