@@ -66,7 +66,7 @@ public sealed class Once
         AcquireResult result = await _leases.AcquireAsync(key, LockMode.Exclusive, options with { Wait = TimeSpan.Zero }, cancellation).ConfigureAwait(false);
         return result is AcquireResult.Held && options.Wait > TimeSpan.Zero
             ? await WaitAsync(key, options, present.Zxid ?? 0, cancellation).ConfigureAwait(false)
-            : await ConcludeAsync(key, result, cancellation).ConfigureAwait(false);
+            : await ConcludeAsync(key, options, result, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Publishes the loader's value, and ends its lease.</summary>
@@ -116,8 +116,9 @@ public sealed class Once
             {
                 // The loader first: what it published until then is removed next, and it publishes nothing later.
                 await new ForceRelease(_services, resource, options, record: null).RunAsync(deadline).ConfigureAwait(false);
-                await _values.ChangeAsync(key, present => new(present.Content is not null, null, default), false, _ => true, null, cancellation).ConfigureAwait(false);
-                await RememberAsync(resource, record, deadline).ConfigureAwait(false);
+                await _values.ChangeAsync(key, present => new(present.Content is not null, null, default), false, _ => true, null, cancellation)
+                    .AfterEffectAsync("There is no loader any more, but the value could not be removed.").ConfigureAwait(false);
+                await RememberAsync(resource, record, deadline).AfterEffectAsync("The value was removed, but that could not be recorded.").ConfigureAwait(false);
                 return true;
             },
             _ => true);
@@ -138,7 +139,7 @@ public sealed class Once
             await ((Task)turn).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (turn.IsCompletedSuccessfully && await turn.ConfigureAwait(false) is AcquireResult.Granted(var grant))
             {
-                _services.Calls.Run(() => _leases.ReleaseAsync(_leases.Find(key, grant.LeaseId), key: null));
+                GiveBack(grant);
             }
 
             return await value.ConfigureAwait(false);
@@ -146,7 +147,7 @@ public sealed class Once
 
         try
         {
-            return await ConcludeAsync(key, await turn.ConfigureAwait(false), cancellation).ConfigureAwait(false);
+            return await ConcludeAsync(key, options, await turn.ConfigureAwait(false), cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -156,17 +157,33 @@ public sealed class Once
     }
 
     /// <summary>What has become of the attempt to be the loader: a value may have come meanwhile.</summary>
-    private async Task<OnceResult> ConcludeAsync(string key, AcquireResult result, CancellationToken cancellation)
+    private async Task<OnceResult> ConcludeAsync(string key, AcquireOptions options, AcquireResult result, CancellationToken cancellation)
     {
         if (result is AcquireResult.Ended)
         {
             return new OnceResult.Ended();
         }
 
-        OnceResult? value = ReaderOf((await _values.GetAsync(key, cancellation).ConfigureAwait(false)).Content);
+        Task<DocumentNode<ComputedValue?>> reading = _values.GetAsync(key, cancellation);
         if (result is not AcquireResult.Granted(var grant))
         {
-            return value ?? new OnceResult.NotLoaded();
+            return ReaderOf((await reading.ConfigureAwait(false)).Content) ?? (OnceResult)new OnceResult.NotLoaded();
+        }
+
+        OnceResult? value;
+        try
+        {
+            value = ReaderOf((await reading.ConfigureAwait(false)).Content);
+        }
+        catch (Exception e) when (e is CoordinationException or OperationCanceledException && options.Key is null)
+        {
+            GiveBack(grant);
+            throw;
+        }
+        catch (CoordinationException e)
+        {
+            // A lease under a key is kept: the caller may ask again, and is told of it.
+            throw new EffectUnknownException("The lease was granted, but the value could not be read.", e);
         }
 
         if (value is null)
@@ -174,9 +191,12 @@ public sealed class Once
             return new OnceResult.Loader(grant);
         }
 
-        await _leases.ReleaseAsync(_leases.Find(key, grant.LeaseId), key: null).ConfigureAwait(false);
+        GiveBack(grant);
         return value;
     }
+
+    /// <summary>Ends a lease of which no caller is told, however long that takes.</summary>
+    private void GiveBack(LockGrant grant) => _services.Calls.Run(() => _leases.ReleaseAsync(_leases.Find(grant.LeaseId), key: null));
 
     private async Task<OnceResult> HearAsync(string key, long after, CancellationToken cancellation) => ReaderOf((await _values.HearAsync(
         _feeds, key, after, value => ReaderOf(value.Content) is not null, cancellation).ConfigureAwait(false)).Content)

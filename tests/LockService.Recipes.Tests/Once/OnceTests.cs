@@ -101,6 +101,42 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         Loader(await loading.GetAsync("k", s_patient with { Wait = TimeSpan.Zero }, default));
     });
 
+    [Fact]
+    public Task A_removal_that_has_ended_the_loader_is_not_answered_as_if_nothing_was_done() => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork network = site.NewNetwork();
+        (Once here, Once elsewhere) = (site.Start(network: network).Once, site.Start().Once);
+        await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+        {
+            Loader(await elsewhere.GetAsync(name, s_patient, default));
+
+            Exception? failure = await interrupt(() => here.RemoveAsync(name, new ForceReleaseOptions { Caller = "test" }, default));
+
+            Assert.False(failure is StoreUnavailableException && (await site.Observer.QueueAsync(name, "once")).IsVacant, name);
+        });
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Who_is_told_that_nothing_was_done_is_not_the_loader(bool hasKey) => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork network = site.NewNetwork();
+        Once once = site.Start(network: network).Once;
+        await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+        {
+            AcquireOptions Options() => s_patient with { Key = hasKey ? new KeyedRequest("test", name, new byte[32]) : null };
+
+            Exception? failure = await interrupt(() => once.GetAsync(name, Options(), default));
+
+            Assert.False(failure is StoreUnavailableException && !(await site.Observer.QueueAsync(name, "once")).IsVacant, name);
+            if (hasKey)
+            {
+                Loader(await once.GetAsync(name, Options(), default));
+            }
+        });
+    });
+
     private static LockGrant Loader(OnceResult result) => Assert.IsType<OnceResult.Loader>(result).Grant;
 
     private static string Value(OnceResult result) => Encoding.UTF8.GetString(Assert.IsType<OnceResult.Reader>(result).Json.Span);
