@@ -80,7 +80,8 @@ internal sealed class Overflow
             followers.Add(behind[followers.Count]);
         }
 
-        return (queue, followers);
+        // The first one may be passed over: then it is the turn of one of these.
+        return (followers.Count > 0 ? queue.Advance() : queue, followers);
     }
 
     /// <summary>Tells callers that they stand in the queue.</summary>

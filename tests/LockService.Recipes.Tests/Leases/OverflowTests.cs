@@ -207,6 +207,26 @@ public sealed class OverflowTests
         Assert.IsType<AcquireResult.Granted>(await again);
     });
 
+    [Fact]
+    public Task Who_is_taken_along_to_a_free_lock_by_a_silent_caller_gets_it_at_once() => Scenario.PlayAsync(async site =>
+    {
+        (Coordination holding, Coordination waiting) = (site.Start(), site.Start());
+        using var crowd = new CancellationTokenSource();
+        LockGrant held = await FillAsync(site, holding, crowd.Token);
+        var liveness = new CallerLiveness();
+        _ = waiting.Locks.AcquireAsync("l", Options(100) with { Liveness = liveness }, default);
+        Task<LockGrant> behind = GrantedAsync(waiting, 101);
+        await site.PassAsync(TimeSpan.FromSeconds(1.1));
+        liveness.IsSuspected = true;
+
+        await crowd.CancelAsync();
+        await site.PassAsync(TimeSpan.FromMilliseconds(10));
+        await holding.Locks.ReleaseAsync("l", held.LeaseId);
+        await site.PassAsync(TimeSpan.FromMilliseconds(400));
+
+        Assert.Equal(TaskStatus.RanToCompletion, behind.Status);
+    });
+
     /// <returns>The lease behind which the queue is full.</returns>
     private static async Task<LockGrant> FillAsync(VirtualSite site, Coordination instance, CancellationToken leave)
     {
