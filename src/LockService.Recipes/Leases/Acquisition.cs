@@ -67,6 +67,12 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
             isTold = true;
             return new AcquireResult.Granted(grant);
         }
+        catch (StoreUnavailableException e) when (request.Record is not null
+            && (caller.Lease is not null || (caller.IsQueued && _admission.Status is not (WaiterStatus.Out or WaiterStatus.Dropped or WaiterStatus.Conflict))))
+        {
+            // A lease under a key is not given back.
+            throw new EffectUnknownException("The lease may have been granted.", e);
+        }
         finally
         {
             // One that was taken out of one queue may still stand in others.
@@ -143,9 +149,9 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
             // Who comes later may be served at once.
             await change.WaitAsync(mayWait && !services.Drained.IsCancellationRequested ? services.Drained : CancellationToken.None).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (services.Drained.IsCancellationRequested)
+        catch (OperationCanceledException e) when (services.Drained.IsCancellationRequested)
         {
-            throw new DrainingException();
+            throw request.Record is null ? new DrainingException() : ParkedWaiters.Unsettled(e);
         }
         catch (StoreUnavailableException e) when (e.IsOvertaken && Left > TimeSpan.Zero)
         {
@@ -200,7 +206,7 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
                 TimeSpan most = Left < pause ? Left : pause;
                 await news.WaitAsync(TimeSpan.FromMilliseconds(Math.Ceiling(most.TotalMilliseconds)), services.Clock, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellation.ThrowIfCancellationRequested();
-                if (services.Draining.IsCancellationRequested && caller.Lease is null)
+                if (services.Draining.IsCancellationRequested && caller.Lease is null && !await services.Parked.HasLeaseAtLastAsync(caller).ConfigureAwait(false))
                 {
                     throw new DrainingException();
                 }

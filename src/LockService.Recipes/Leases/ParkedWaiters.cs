@@ -17,6 +17,43 @@ internal sealed class ParkedWaiters(LeaseServices services)
 
     internal static LeaseQueue Park(LeaseQueue queue, string node) => queue.Pause(node, isPaused: true).Update(node, one => one with { Place = Nowhere });
 
+    /// <summary>The answer to a caller with a key if this instance shuts down before it knows whether that has a lease.</summary>
+    internal static EffectUnknownException Unsettled(Exception cause) => new("This instance is shutting down, and the lease may have been granted.", cause);
+
+    /// <summary>
+    /// Has a caller with a key passed over before it is told that nothing was done: what is granted under a key is not given back, since a repetition may have been told of it.
+    /// </summary>
+    /// <returns>Whether it was granted its lease before that.</returns>
+    internal async Task<bool> HasLeaseAtLastAsync(WaitingCaller caller)
+    {
+        LeaseRequest request = caller.Request;
+        if (request.Record is null)
+        {
+            return false;
+        }
+
+        caller.IsAway = true;
+        LeaseQueue[] seen = [];
+        try
+        {
+            await services.ChangeAsync(
+                request.Resources,
+                queues => Array.ConvertAll(seen = queues, queue => queue.Waiters.Any(one => one.Node == request.Node) ? queue.Pause(request.Node, isPaused: true).Advance() : queue),
+                services.Lanes.NewDeadline()).WaitAsync(services.Drained).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
+        {
+            return caller.Lease is not null ? true : throw Unsettled(e);
+        }
+
+        if (seen[0].HolderOf(request.Node) is not null)
+        {
+            services.Grants.Tell(caller, seen[0]);
+        }
+
+        return caller.Lease is not null;
+    }
+
     /// <summary>Has those of a queue removed when their time is over.</summary>
     internal void Observe(LeaseResource resource, LeaseQueue queue)
     {

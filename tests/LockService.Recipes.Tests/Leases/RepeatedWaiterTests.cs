@@ -1,5 +1,6 @@
 using LockService.Recipes.Leases;
 using LockService.Simulation.Scenarios;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Recipes.Tests;
@@ -137,6 +138,61 @@ public sealed class RepeatedWaiterTests
         Assert.Empty(await site.Observer.ContendersAsync("a"));
         Assert.True(waiting.IsCompleted);
         await Assert.ThrowsAsync<IdempotencyMismatchException>(() => waiting);
+    });
+
+    [Theory]
+    [InlineData(0.2)]
+    [InlineData(3)]
+    public Task A_waiter_whose_grant_crosses_the_shutdown_is_not_told_that_nothing_was_done(double stalled) => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork network = site.NewNetwork();
+        (Coordination going, Coordination staying) = (site.Start(network: network), site.Start());
+        LockGrant held = await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
+        Task<AcquireResult> waiting = going.Locks.AcquireAsync("a", Keyed("ann"), default);
+        await site.PassAsync(2 * s_second);
+        network.Stall(stalled * s_second);
+        await staying.Locks.ReleaseAsync("a", held.LeaseId);
+
+        going.Drain();
+
+        await (stalled < 1 ? Instances.GrantedAsync(waiting) : (Task)Assert.ThrowsAsync<EffectUnknownException>(() => waiting));
+        await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", Keyed("ann"), default));
+    });
+
+    [Fact]
+    public Task A_caller_whose_own_write_outlasts_the_shutdown_is_not_told_that_nothing_was_done() => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork network = site.NewNetwork();
+        (Coordination going, Coordination staying) = (site.Start(network: network), site.Start());
+        await Instances.GrantedAsync(going.Locks.AcquireAsync("b", s_wait, default));
+        await site.PassAsync(1.3 * s_second);
+        network.StallAtNext(RequestKind.Multi, 2 * s_second);
+        Task<AcquireResult> asking = going.Locks.AcquireAsync("a", Keyed("ann"), default);
+        await site.PassAsync(0.2 * s_second);
+
+        going.Drain();
+        await site.PassAsync(5 * s_second);
+
+        Assert.Equal("ann", Assert.Single((await staying.Locks.GetAsync("a", default)).Holders).Owner);
+        await Assert.ThrowsAsync<EffectUnknownException>(() => asking);
+    });
+
+    [Fact]
+    public Task A_waiter_that_is_granted_the_lock_while_its_instance_is_cut_off_is_not_told_that_nothing_was_done() => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork network = site.NewNetwork();
+        (Coordination away, Coordination staying) = (site.Start(network: network), site.Start());
+        LockGrant held = await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
+        Task<AcquireResult> waiting = away.Locks.AcquireAsync("a", Keyed("ann") with { Wait = 3 * s_second }, default);
+        await site.PassAsync(2 * s_second);
+        network.Refuse(5 * s_second);
+        network.Cut();
+
+        await staying.Locks.ReleaseAsync("a", held.LeaseId);
+        await site.PassAsync(15 * s_second);
+
+        Assert.Equal("ann", Assert.Single((await staying.Locks.GetAsync("a", default)).Holders).Owner);
+        await Assert.ThrowsAsync<EffectUnknownException>(() => waiting);
     });
 
     private static AcquireOptions Keyed(string owner, byte body = 0) =>
