@@ -137,15 +137,7 @@ public sealed class ManyLeases
 
         var unit = new AtomicWrite(record.Path);
         record.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(lost, ManyLeasesJson.Default.Int32Array));
-        try
-        {
-            await _services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (StoreUnavailableException e)
-        {
-            // That would say that nothing was done.
-            throw new EffectUnknownException("The leases were served, but that could not be recorded.", e);
-        }
+        await _services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).AfterEffectAsync("The leases were served, but that could not be recorded.").ConfigureAwait(false);
     }
 }
 

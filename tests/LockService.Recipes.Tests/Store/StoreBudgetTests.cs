@@ -74,6 +74,27 @@ public sealed class StoreBudgetTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Leases_that_were_renewed_are_not_answered_as_if_they_were_not_when_there_is_no_room_for_the_record()
+    {
+        Coordination instance = Start();
+        LockGrant lease = await Instances.GrantedAsync(instance.Locks.AcquireAsync("held", s_try, default));
+        LockGrant other = await Instances.GrantedAsync(instance.Locks.AcquireAsync("other", s_try, default));
+        await FillAsync(instance);
+        // Records use up the reserve.
+        int renewals = 0;
+        while (await TryAsync(() => instance.Locks.RenewAsync("other", other.LeaseId, null, Key($"renew{renewals}"), default)) is null)
+        {
+            renewals++;
+        }
+
+        Exception? renewing = await Record.ExceptionAsync(() => instance.Leases.RenewAsync([lease.LeaseId], TimeSpan.FromHours(1), Key("renew"), default));
+        LockGrant? renewed = await instance.Locks.RenewAsync("held", lease.LeaseId, null, null, default);
+
+        Assert.Equal(TimeSpan.FromHours(1), renewed!.Ttl);
+        Assert.IsNotType<QuotaExceededException>(renewing);
+    }
+
+    [Fact]
     public async Task When_something_is_removed_there_is_room_again()
     {
         Coordination instance = Start();
