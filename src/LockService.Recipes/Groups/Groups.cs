@@ -131,9 +131,23 @@ public sealed class Groups
     {
         LeaseResource group = _leases.Resource(name);
         ResourceName.ThrowIfInvalid(member);
-        NodeData?[] nodes = await _services.Store.ReadAsync(
-            (client, token) => _services.Reads.GetDataAsync(client, [group.Child(MemberRecord.NodeOf(member))], latest: true, token), CancellationToken.None).ConfigureAwait(false);
-        return await _leases.ReleaseAsync(nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record ? new Lease(group, record.Lease) : null, key).ConfigureAwait(false);
+        Deadline deadline = _services.Lanes.NewDeadline();
+        for (Lease? ended = null; !deadline.HasPassed(_services.Clock);)
+        {
+            NodeData?[] nodes = await _services.Store.ReadAsync(
+                (client, token) => _services.Reads.GetDataAsync(client, [group.Child(MemberRecord.NodeOf(member))], latest: true, token), deadline).ConfigureAwait(false);
+            Lease? lease = nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record && record.Lease != ended?.Node ? new Lease(group, record.Lease) : null;
+            bool isRemoved = await _leases.ReleaseAsync(lease, key).ConfigureAwait(false);
+            if (isRemoved || lease is null)
+            {
+                return isRemoved;
+            }
+
+            // It may have joined again meanwhile: then it was there all the time.
+            ended = lease;
+        }
+
+        throw StoreUnavailableException.Overtaken();
     }
 
     /// <summary>Reads the members, at once or when something is so. Reflects every change acknowledged before the call.</summary>

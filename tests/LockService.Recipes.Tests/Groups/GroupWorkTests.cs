@@ -188,6 +188,22 @@ public sealed class GroupWorkTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         }
     });
 
+    [Fact]
+    public Task A_member_that_joins_again_while_it_is_removed_is_not_said_to_be_missing() => Scenario.PlayAsync(async site =>
+    {
+        Groups far = site.StartDistant(1, latencyMs: 20)[0].Groups;
+        Groups near = site.Start().Groups;
+        await site.PassAsync(TimeSpan.FromSeconds(2));
+        await near.JoinAsync("g", new JoinOptions { Member = "a" }, default);
+
+        Task<bool> removing = far.RemoveAsync("g", "a", null);
+        await site.PassAsync(TimeSpan.FromMilliseconds(45));
+        await near.JoinAsync("g", new JoinOptions { Member = "a" }, default);
+
+        Assert.True(await removing);
+        Assert.Empty((await near.GetAsync("g", new GroupCondition(), default)).Members);
+    });
+
     private static async Task<AssignmentResult.Assigned> AssignedAsync(
         Groups groups, MemberLease lease, int partitions, PartitionHold[]? released = null, long? after = null, TimeSpan wait = default)
     {
