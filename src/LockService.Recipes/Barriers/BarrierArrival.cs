@@ -37,7 +37,8 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
     /// <summary>The generation in which the caller is, or was; null if it is in none.</summary>
     private string? _generation;
 
-    private TimeSpan Left => options.Wait - services.Clock.GetElapsedTime(_arrived);
+    /// <summary>Never negative: timers refuse that, and take -1 ms for ever.</summary>
+    private TimeSpan Left => options.Wait - services.Clock.GetElapsedTime(_arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
     internal async Task<ArriveResult> RunAsync(Deadline deadline, CancellationToken cancellation)
     {
