@@ -7,8 +7,9 @@ namespace LockService.ZooKeeper.Session;
 /// <summary>
 /// The sending half of a connection, on a thread of its own: gathers waiting requests into few writes, pings when nothing was sent for a
 /// third of the session timeout, and breaks a connection on which a request has stayed unanswered for too long.
+/// Within one process sending never blocks, so that the caller of a transaction sends it itself.
 /// </summary>
-internal sealed class ConnectionWriter
+internal sealed class ConnectionWriter : IDisposable
 {
     /// <summary>Enough to fill a few segments; more would only delay the first request of the batch.</summary>
     private const int BatchBytes = 64 * 1024;
@@ -22,6 +23,9 @@ internal sealed class ConnectionWriter
     private readonly ZooKeeperOptions _options;
     private readonly TimeSpan _pingInterval;
     private readonly Thread _thread;
+    private readonly Lock _sending = new();
+    private readonly JuteWriter _frames = new();
+    private long _lastSent;
     private volatile bool _stopped;
     private volatile Exception? _failure;
 
@@ -32,57 +36,100 @@ internal sealed class ConnectionWriter
         _life = life;
         _options = options;
         _pingInterval = pingInterval;
+        _lastSent = options.Clock.GetTimestamp();
         _thread = new Thread(Run) { IsBackground = true, Name = "zookeeper-writer" };
     }
 
     /// <summary>Why this half broke the connection; null if it did not.</summary>
     internal Exception? Failure => _failure;
 
-    internal void Start() => _thread.Start();
+    internal void Start()
+    {
+        // To wake the thread takes a tenth of all the time of a change.
+        _queue.SendAtOnce = _options.InProcess is null ? null : SendAtOnce;
+        _thread.Start();
+    }
 
     /// <summary>Ends the thread and waits for it; the connection must have been aborted.</summary>
-    internal void Stop()
+    public void Dispose()
     {
         _stopped = true;
         _queue.Wake();
         _thread.Join();
+        lock (_sending)
+        {
+            _frames.Dispose();
+        }
     }
 
     private void Run()
     {
-        using var writer = new JuteWriter();
-        long lastSent = _options.Clock.GetTimestamp();
         try
         {
             while (!_stopped)
             {
-                writer.Clear();
-                if (!_queue.TakeBatch(writer, BatchBytes, _options.MaxRequestBytes))
+                TimeSpan untilPing;
+                lock (_sending)
                 {
-                    TimeSpan idle = _options.Clock.GetElapsedTime(lastSent);
-                    if (idle < _pingInterval)
-                    {
-                        TimeSpan untilPing = _pingInterval - idle;
-                        _queue.WaitForWork(untilPing < s_checkInterval ? untilPing : s_checkInterval);
-                        ThrowIfUnanswered();
-                        _queue.GiveWayIfPipelined();
-                        continue;
-                    }
-
-                    WritePing(writer);
-                    _life.PingSent();
+                    untilPing = Send();
                 }
 
-                _connection.Send(writer.Written);
-                lastSent = _options.Clock.GetTimestamp();
+                if (untilPing > TimeSpan.Zero)
+                {
+                    _queue.WaitForWork(untilPing < s_checkInterval ? untilPing : s_checkInterval);
+                    ThrowIfUnanswered();
+                    _queue.GiveWayIfPipelined();
+                }
             }
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException or TimeoutException)
         {
-            // The reader sees the broken connection and tells what was lost.
-            _failure = e;
-            _connection.Abort();
+            Break(e);
         }
+    }
+
+    private bool SendAtOnce()
+    {
+        lock (_sending)
+        {
+            try
+            {
+                return !_stopped && Send() == TimeSpan.Zero && !_queue.HasWork;
+            }
+            catch (IOException e)
+            {
+                Break(e);
+                return false;
+            }
+        }
+    }
+
+    /// <summary>Sends a batch of requests, or a ping if it is time.</summary>
+    /// <returns>How long it is until the next ping if there was nothing to send; otherwise zero.</returns>
+    private TimeSpan Send()
+    {
+        _frames.Clear();
+        if (!_queue.TakeBatch(_frames, BatchBytes, _options.MaxRequestBytes))
+        {
+            if (_pingInterval - _options.Clock.GetElapsedTime(_lastSent) is var left && left > TimeSpan.Zero)
+            {
+                return left;
+            }
+
+            WritePing(_frames);
+            _life.PingSent();
+        }
+
+        _connection.Send(_frames.Written);
+        _lastSent = _options.Clock.GetTimestamp();
+        return TimeSpan.Zero;
+    }
+
+    /// <summary>The reader sees the broken connection and tells what was lost.</summary>
+    private void Break(Exception failure)
+    {
+        _failure = failure;
+        _connection.Abort();
     }
 
     internal static void WritePing(JuteWriter writer)

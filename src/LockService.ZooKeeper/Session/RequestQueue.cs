@@ -60,6 +60,9 @@ internal sealed class RequestQueue
     /// <summary>Whether a request can be sent now. Only for the writer.</summary>
     internal bool HasWork => (_claimed.Count > 0 || Queued > 0) && InFlight < _maxInFlight;
 
+    /// <summary>Has the caller of a transaction be the writer for a moment; false if something is left to send. Null where sending may block.</summary>
+    internal Func<bool>? SendAtOnce { get; set; }
+
     /// <summary>Adds a request, or fails it at once when the session has ended or the queue is full.</summary>
     internal void Enqueue(PendingRequest request)
     {
@@ -85,7 +88,7 @@ internal sealed class RequestQueue
         {
             request.Fail(refusal);
         }
-        else
+        else if (request.Op != OpCode.Multi || SendAtOnce?.Invoke() != true)
         {
             _work.Wake();
         }

@@ -256,7 +256,7 @@ internal sealed partial class SessionLoop : ClientSession
         finally
         {
             connection.Abort();
-            writer.Stop();
+            writer.Dispose();
             ConnectionLost(reason, cause);
         }
     }
