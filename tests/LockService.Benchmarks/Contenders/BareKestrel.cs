@@ -39,9 +39,9 @@ internal static class BareKestrel
         return 0;
     }
 
-    /// <summary>Starts it with the service's settings of the garbage collector.</summary>
+    /// <summary>Starts it as a process of its own, with the same garbage collector as the service.</summary>
     internal static Task<LoadProcess> StartAsync(Uri address) => LoadProcess.StartAsync(
-        new ProcessStartInfo(Environment.ProcessPath!, ["bare-kestrel", address.ToString()]) { Environment = { ["DOTNET_gcServer"] = "1" } });
+        new ProcessStartInfo(Environment.ProcessPath!, ["bare-kestrel", address.ToString()]));
 
     internal static Uri NewAddress() => new($"http://127.0.0.1:{FreePort.Next()}");
 
