@@ -206,16 +206,20 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
         }
     }
 
-    /// <summary>Another instance asks for its turn at a document.</summary>
-    internal void GiveWay(string name) => _lines.GetValueOrDefault(name)?.Turns.Ask();
+    /// <summary>An instance asks for its turn at a document, or has had it.</summary>
+    internal void HearOfTurn(string name, bool isAsking) => _lines.GetValueOrDefault(name)?.Turns.Hear(isAsking);
 
     /// <summary>Takes note of a document that was read, so that the next change need not read it.</summary>
-    internal void Learn(string name, NodeData? node)
+    /// <returns>Its content; none if the node is no document of this kind.</returns>
+    internal T? Learn(string name, NodeData? node)
     {
-        if (_lines.TryGetValue(name, out DocumentWriter<T, TOutcome>? line) && kind.TryParse(node) is { } document)
+        if (kind.TryParse(node) is not { } document)
         {
-            line.Learn(document);
+            return default;
         }
+
+        _lines.GetValueOrDefault(name)?.Learn(document);
+        return document.Content;
     }
 
     /// <summary>The node above all of them.</summary>

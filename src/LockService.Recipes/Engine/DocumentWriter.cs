@@ -80,9 +80,14 @@ internal sealed class DocumentWriter<T, TOutcome>(
                 continue;
             }
 
-            if (known is not null)
+            if (known is not null && kind.Dependents is null)
             {
-                await (kind.Dependents is null ? Turns.GiveWayAsync() : Turns.GiveWayIfAskedAsync()).ConfigureAwait(false);
+                await Turns.GiveWayAsync().ConfigureAwait(false);
+            }
+            else if (known is not null && await Turns.GiveWayIfAskedAsync().ConfigureAwait(false))
+            {
+                // The server that has told of the other one's turn has its write.
+                known = await ReadAsync(latest: false, deadline).ConfigureAwait(false);
             }
 
             DocumentNode<T> present = known ?? await ReadAsync(latest: refusals == 0 || kind.Dependents is null, deadline).ConfigureAwait(false);
@@ -104,6 +109,11 @@ internal sealed class DocumentWriter<T, TOutcome>(
             }
 
             AtomicWrite? unit = UnitFor(present, content, applied);
+            if (unit is not null && refusals >= RefusalsBeforeAsking)
+            {
+                kind.Dependents?.AddTurnNotice(unit, path, isAsking: false);
+            }
+
             long began = services.Clock.GetTimestamp();
             CommitResult? written = unit is null ? null : await services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false);
             if (written is null or { Committed: true })
@@ -137,7 +147,12 @@ internal sealed class DocumentWriter<T, TOutcome>(
 
             if (++refusals % RefusalsBeforeAsking == 0 && kind.Dependents is { } dependents)
             {
-                await dependents.AskForTurnAsync(path, deadline).ConfigureAwait(false);
+                var asking = new AtomicWrite($"{path}?");
+                dependents.AddTurnNotice(asking, path, isAsking: true);
+                if (await services.Lanes.CommitAsync(asking, deadline, CancellationToken.None).ConfigureAwait(false) is { Committed: false } unheard)
+                {
+                    await dependents.LearnAsync(path, asking, unheard, content, deadline).ConfigureAwait(false);
+                }
             }
 
             await RecoverAsync(unit!, written, present, content, deadline).ConfigureAwait(false);

@@ -15,6 +15,9 @@ internal sealed class GrantNews : IAsyncDisposable
     /// <summary>Between the folder and the name of a queue at which somebody wants their turn. No lease has it in its name.</summary>
     private const char Ask = '?';
 
+    /// <summary>The same when they have had it.</summary>
+    private const char Done = '!';
+
     private readonly LeaseServices _services;
     private readonly BackgroundLoop _loop = new();
     private int _begun;
@@ -33,8 +36,9 @@ internal sealed class GrantNews : IAsyncDisposable
 
     internal static string FolderOf(RecipeServices services) => $"{services.Options.Root}/granted";
 
-    /// <summary>A node that asks all instances for a turn at a queue.</summary>
-    internal static string AskFor(RecipeServices services, LeaseKind kind, string name) => $"{FolderOf(services)}/{kind.Folder}{Ask}{ResourceName.ToNode(name)}";
+    /// <summary>A node that asks all instances for a turn at a queue, or tells them that it is over.</summary>
+    internal static string TurnNotice(RecipeServices services, LeaseKind kind, string name, bool isAsking) =>
+        $"{FolderOf(services)}/{kind.Folder}{(isAsking ? Ask : Done)}{ResourceName.ToNode(name)}";
 
     /// <summary>Reads the queues in which a caller waits, and tells it what has become of it.</summary>
     internal async Task LookAsync(WaitingCaller caller, CancellationToken cancellation)
@@ -91,9 +95,9 @@ internal sealed class GrantNews : IAsyncDisposable
                 {
                     _ = TryHearAsync(client, caller);
                 }
-                else if (report.Type == WatchEventType.NodeCreated && name.IndexOf(Ask) is var end and > 0)
+                else if (report.Type == WatchEventType.NodeCreated && name.AsSpan().IndexOfAny(Ask, Done) is var end and > 0)
                 {
-                    _services.Of(LeaseKind.Queued.First(kind => name.AsSpan(0, end).SequenceEqual(kind.Folder))).Queues.GiveWay(name[(end + 1)..]);
+                    _services.Of(LeaseKind.Queued.First(kind => name.AsSpan(0, end).SequenceEqual(kind.Folder))).Queues.HearOfTurn(name[(end + 1)..], isAsking: name[end] == Ask);
                 }
             }
         }
@@ -108,9 +112,7 @@ internal sealed class GrantNews : IAsyncDisposable
             NodeData?[] nodes = await _services.Reads.GetDataAsync(client, paths, latest: false, _loop.Stopping).ConfigureAwait(false);
             foreach ((LeaseResource resource, NodeData? node) in caller.Request.Resources.Zip(nodes))
             {
-                LeaseDirectory directory = _services.Of(resource.Kind);
-                directory.Queues.Learn(resource.Name, node);
-                Tell(caller, directory.Parse(node));
+                Tell(caller, _services.Of(resource.Kind).Queues.Learn(resource.Name, node) ?? LeaseQueue.Empty);
             }
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)

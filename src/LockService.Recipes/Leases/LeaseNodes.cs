@@ -246,10 +246,10 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
         }
     }
 
-    internal override async Task AskForTurnAsync(string path, Deadline deadline)
+    internal override void AddTurnNotice(AtomicWrite unit, string path, bool isAsking)
     {
-        string notice = GrantNews.AskFor(services, kind, LeaseResource.NameOf(path));
-        await services.Lanes.CommitAsync(new AtomicWrite(notice).Create(notice, default, CreateMode.Persistent).Delete(notice, -1), deadline, CancellationToken.None).ConfigureAwait(false);
+        string notice = GrantNews.TurnNotice(services, kind, LeaseResource.NameOf(path), isAsking);
+        unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
 
     internal override async Task LearnAsync(string path, AtomicWrite unit, CommitResult refusal, LeaseQueue? after, Deadline deadline)

@@ -31,7 +31,7 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
     private const int AskedPauses = 4;
     private static readonly TimeSpan s_askedPause = TimeSpan.FromMilliseconds(10);
 
-    private volatile bool _isAsked;
+    private AskedTurn? _asked;
     private TimeSpan _pause;
     private long _turnBegan = clock.GetTimestamp();
     private long _lastWrite = clock.GetTimestamp();
@@ -57,18 +57,27 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
         }
     }
 
-    /// <summary>Another instance asks for its turn.</summary>
-    internal void Ask() => _isAsked = true;
+    /// <summary>An instance asks for its turn, or has had it. May be called by any thread.</summary>
+    internal void Hear(bool isAsking) => Interlocked.Exchange(ref _asked, isAsking ? new AskedTurn(clock.GetTimestamp()) : null)?.TrySetResult();
 
-    /// <summary>Waits before a write that is built on what this instance knows, if another instance has asked for its turn.</summary>
-    internal async Task GiveWayIfAskedAsync()
+    /// <summary>Waits before a write that is built on what this instance knows, until an instance that has asked for its turn has had it, or could have.</summary>
+    /// <returns>Whether it has waited: what it knew is probably not so any more.</returns>
+    internal async ValueTask<bool> GiveWayIfAskedAsync()
     {
-        if (_isAsked)
+        if (Volatile.Read(ref _asked) is not { } asked)
         {
-            _isAsked = false;
-            TimeSpan pause = _pause * AskedPauses;
-            await Task.Delay(pause < s_askedPause ? s_askedPause : pause < s_longestPause ? pause : s_longestPause, clock).ConfigureAwait(false);
+            return false;
         }
+
+        TimeSpan pause = _pause * AskedPauses;
+        TimeSpan left = (pause < s_askedPause ? s_askedPause : pause < s_longestPause ? pause : s_longestPause) - clock.GetElapsedTime(asked.At);
+        if (left > TimeSpan.Zero)
+        {
+            await asked.Task.WaitAsync(left, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        Interlocked.CompareExchange(ref _asked, null, asked);
+        return left > TimeSpan.Zero;
     }
 
     /// <summary>A write was carried out that began at a time.</summary>
@@ -82,4 +91,11 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
 
     /// <summary>Another instance was faster.</summary>
     internal void WasRefused() => (_refusedAt, _writes) = (clock.GetTimestamp(), 0);
+
+    /// <summary>Completes when the turn is over.</summary>
+    private sealed class AskedTurn(long at) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        /// <summary>When it was asked for, as a timestamp of the clock.</summary>
+        internal long At => at;
+    }
 }
