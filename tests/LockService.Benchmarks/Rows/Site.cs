@@ -150,7 +150,9 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
 
     private async Task<ServiceProcess> StartServiceAsync(string servers, params string[] settings)
     {
-        ServiceProcess service = await ServiceProcess.StartAsync(assembly, servers, ["--LockService:MaxConnections=100000", .. settings]);
+        // Speed is to be measured, not quotas.
+        ServiceProcess service = await ServiceProcess.StartAsync(
+            assembly, servers, ["--LockService:MaxConnections=100000", "--LockService:DataMegabytesPerSecond=10000", .. settings]);
         await service.ReadyAsync();
         return service;
     }
