@@ -24,25 +24,20 @@ public enum WatchScope
 /// After a reconnect the client registers it again, but the server never tells what happened meanwhile. Nor is the buffer without end:
 /// when it overflows, its events are dropped. Both appear in the stream as <see cref="WatchEventType.Gap"/>: whoever derives a state from
 /// the events reads it anew then. What is read after the gap was seen is at least as new as the first event behind it.
-/// <para>The stream ends with <see cref="WatchEventType.SessionEnded"/> when the session does, and without it after <see cref="DisposeAsync"/>.</para>
+/// <para>The stream ends with <see cref="WatchEventType.SessionEnded"/> when the session does, and without it after <see cref="Dispose"/>.</para>
 /// </remarks>
-public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IAsyncDisposable
+public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IDisposable
 {
-    private static readonly TimeSpan s_removalLimit = TimeSpan.FromSeconds(2);
-
     private readonly Channel<WatchEvent> _events;
     private readonly Chroot _chroot;
     private readonly Func<PersistentWatch, CancellationToken, Task> _remove;
-    private readonly TimeProvider _clock;
 
-    internal PersistentWatch(
-        string path, WatchScope scope, int bufferSize, Chroot chroot, Func<PersistentWatch, CancellationToken, Task> remove, TimeProvider clock)
+    internal PersistentWatch(string path, WatchScope scope, int bufferSize, Chroot chroot, Func<PersistentWatch, CancellationToken, Task> remove)
     {
         Path = path;
         Scope = scope;
         _chroot = chroot;
         _remove = remove;
-        _clock = clock;
         _events = Channel.CreateBounded<WatchEvent>(new BoundedChannelOptions(bufferSize) { SingleWriter = true });
     }
 
@@ -70,18 +65,8 @@ public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IAsyncDispos
         return _remove(this, cancellation);
     }
 
-    /// <summary>As <see cref="RemoveAsync"/>, waiting at most two seconds for the server, and never failing.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        try
-        {
-            await RemoveAsync().WaitAsync(s_removalLimit, _clock).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is ZooKeeperException or TimeoutException)
-        {
-            // The stream has ended, which is what was wanted; the server's side ends with the connection at the latest.
-        }
-    }
+    /// <summary>As <see cref="RemoveAsync"/>, without waiting for the server, which may be away: its side ends with the connection at the latest.</summary>
+    public void Dispose() => _ = RemoveQuietlyAsync();
 
     /// <summary>Called by the session's thread alone, which must never wait for a reader.</summary>
     internal void Report(WatchEventType type, string serverPath)
@@ -106,6 +91,8 @@ public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IAsyncDispos
         Report(WatchEventType.SessionEnded);
         _events.Writer.TryComplete();
     }
+
+    private async Task RemoveQuietlyAsync() => await RemoveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private void Report(WatchEventType type)
     {

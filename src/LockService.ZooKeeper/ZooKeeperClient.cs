@@ -47,7 +47,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
         _newNodeAcl = ReferenceEquals(options.NewNodeAcl, Acl.Open) ? Acl.Open : Acl.Copy(options.NewNodeAcl);
         _chroot = new Chroot(options.Servers.Chroot);
         _session = open(options);
-        _watches = new WatchRequests(_session, _chroot, options.Clock);
+        _watches = new WatchRequests(_session, _chroot);
     }
 
     /// <summary>The present state of the session, and the way to follow its changes.</summary>

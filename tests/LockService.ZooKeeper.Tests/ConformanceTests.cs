@@ -119,8 +119,8 @@ public abstract class ConformanceTests
         Watched<NodeData>? data = await client.WatchDataAsync(nodes[1]);
         Watched<NodeChildren>? children = await client.WatchChildrenAsync(nodes[2]);
         Watched<NodeChildren>? deleted = await client.WatchChildrenAsync(nodes[3]);
-        await using PersistentWatch node = await client.AddWatchAsync(nodes[4], WatchScope.Node);
-        await using PersistentWatch tree = await client.AddWatchAsync(nodes[5], WatchScope.Subtree);
+        using PersistentWatch node = await client.AddWatchAsync(nodes[4], WatchScope.Node);
+        using PersistentWatch tree = await client.AddWatchAsync(nodes[5], WatchScope.Subtree);
         await using var ofNode = new EventReader(node);
         await using var ofTree = new EventReader(tree);
 

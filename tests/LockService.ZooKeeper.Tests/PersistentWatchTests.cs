@@ -10,7 +10,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     public async Task A_watch_of_a_node_reports_everything_that_happens_to_it_and_among_its_children()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        await using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node);
+        using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node);
         await using var events = new EventReader(watch);
 
         await client.CreateAsync("/n");
@@ -35,7 +35,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     public async Task A_watch_of_a_subtree_reports_each_change_once_and_for_the_node_it_happened_to()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        await using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Subtree);
+        using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Subtree);
         await using var events = new EventReader(watch);
 
         await client.CreateAsync("/n");
@@ -60,7 +60,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     public async Task A_watch_of_the_whole_tree_sees_the_chroot_and_all_below_it()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        await using PersistentWatch watch = await client.AddWatchAsync("/", WatchScope.Subtree);
+        using PersistentWatch watch = await client.AddWatchAsync("/", WatchScope.Subtree);
         await using var events = new EventReader(watch);
 
         await client.SetDataAsync("/", default, -1);
@@ -74,9 +74,9 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/a");
-        await using PersistentWatch above = await client.AddWatchAsync("/", WatchScope.Subtree);
-        await using PersistentWatch subtree = await client.AddWatchAsync("/a", WatchScope.Subtree);
-        await using PersistentWatch node = await client.AddWatchAsync("/a/b", WatchScope.Node);
+        using PersistentWatch above = await client.AddWatchAsync("/", WatchScope.Subtree);
+        using PersistentWatch subtree = await client.AddWatchAsync("/a", WatchScope.Subtree);
+        using PersistentWatch node = await client.AddWatchAsync("/a/b", WatchScope.Node);
 
         await client.CreateAsync("/a/b");
 
@@ -96,7 +96,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
         ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
         await using var client = new ZooKeeperClient(options);
         await client.CreateAsync("/n");
-        await using PersistentWatch watch = await client.AddWatchAsync("/n", scope);
+        using PersistentWatch watch = await client.AddWatchAsync("/n", scope);
         await using var events = new EventReader(watch);
         proxy.Refuse();
         await proxy.CutAsync(client);
@@ -120,7 +120,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n");
-        await using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node, bufferSize: 3);
+        using PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node, bufferSize: 3);
         await using var events = new EventReader(watch);
 
         for (int i = 0; i < 4; i++)
@@ -145,7 +145,7 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
 
         await events.ExpectAsync((WatchEventType.SessionEnded, "/n"));
         await events.ExpectEndAsync();
-        await watch.DisposeAsync();
+        watch.Dispose();
     }
 
     [Fact]
@@ -166,12 +166,12 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
     public async Task A_path_has_watches_of_one_scope()
     {
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
-        await using PersistentWatch first = await client.AddWatchAsync("/n", WatchScope.Node);
+        using PersistentWatch first = await client.AddWatchAsync("/n", WatchScope.Node);
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => client.AddWatchAsync("/n", WatchScope.Subtree));
 
-        await first.DisposeAsync();
-        await using PersistentWatch second = await client.AddWatchAsync("/n", WatchScope.Subtree);
+        first.Dispose();
+        using PersistentWatch second = await client.AddWatchAsync("/n", WatchScope.Subtree);
         await using var events = new EventReader(second);
         await client.CreateAsync("/n");
         await client.CreateAsync("/n/c");

@@ -115,7 +115,7 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
         {
             async Task<HashSet<string>> ListAsync() => [.. (await client.GetChildrenAsync("/jobs"))!.Names.Select(name => $"/jobs/{name}")];
 
-            await using PersistentWatch watch = await client.AddWatchAsync("/jobs", WatchScope.Subtree);
+            using PersistentWatch watch = await client.AddWatchAsync("/jobs", WatchScope.Subtree);
             HashSet<string> jobs = await ListAsync();
             await foreach (WatchEvent change in watch)
             {

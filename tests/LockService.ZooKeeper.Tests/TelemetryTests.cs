@@ -59,7 +59,7 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
         Assert.Equal(0, meter.Observe("zookeeper.client.watches"));
 
         await client.WatchExistsAsync("/missing");
-        await using PersistentWatch persistent = await client.AddWatchAsync("/", WatchScope.Subtree);
+        using PersistentWatch persistent = await client.AddWatchAsync("/", WatchScope.Subtree);
         proxy.Stall(ProxyDirections.ToServer);
         Task<Stat?> stalled = client.ExistsAsync("/");
         await Eventually.TrueAsync("the request is in flight", () => meter.Observe("zookeeper.client.requests.in_flight") == 1);

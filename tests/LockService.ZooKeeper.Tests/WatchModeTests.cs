@@ -20,7 +20,7 @@ public sealed class WatchModeTests(ApacheFixture zookeeper)
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy));
         await client.CreateAsync("/n");
-        await using PersistentWatch persistent = await client.AddWatchAsync("/n", scope);
+        using PersistentWatch persistent = await client.AddWatchAsync("/n", scope);
         await using var events = new EventReader(persistent);
         Watch data = (await client.WatchDataAsync("/n"))!.Watch;
         Watch exists = (await client.WatchExistsAsync("/n")).Watch;
@@ -57,7 +57,7 @@ public sealed class WatchModeTests(ApacheFixture zookeeper)
         await client.CreateAsync("/n");
         Watch data = (await client.WatchDataAsync("/n"))!.Watch;
         Watch children = (await client.WatchChildrenAsync("/n"))!.Watch;
-        await using PersistentWatch persistent = await client.AddWatchAsync("/n", scope);
+        using PersistentWatch persistent = await client.AddWatchAsync("/n", scope);
         await using var events = new EventReader(persistent);
         if (reconnect)
         {

@@ -87,7 +87,7 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/n");
         Watch before = (await client.WatchDataAsync("/n"))!.Watch;
-        await using PersistentWatch persistent = await client.AddWatchAsync("/n", scope);
+        using PersistentWatch persistent = await client.AddWatchAsync("/n", scope);
         await using var events = new EventReader(persistent);
         Watch after = (await client.WatchDataAsync("/n"))!.Watch;
         Watch children = (await client.WatchChildrenAsync("/n"))!.Watch;
@@ -135,7 +135,7 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
         PersistentWatch watch = await client.AddWatchAsync("/n", WatchScope.Node);
         _ = proxy.CutBeforeForwarding(RequestKind.RemoveWatches);
 
-        await watch.DisposeAsync();
+        await Assert.ThrowsAnyAsync<ZooKeeperException>(() => watch.RemoveAsync());
 
         Assert.False(await client.HasWatchAsync("/n"));
     }

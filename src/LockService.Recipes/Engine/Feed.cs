@@ -74,18 +74,15 @@ internal abstract class Feed<TEvent>(RecipeServices services, string directory) 
     private async Task RunAsync(CancellationToken stop)
     {
         ZooKeeperClient client = await services.Sessions.ConnectedAsync(stop).ConfigureAwait(false);
-        PersistentWatch watch = await client.AddWatchAsync(directory, WatchScope.Subtree, cancellation: stop).ConfigureAwait(false);
-        await using (((IAsyncDisposable)watch).ConfigureAwait(false))
+        using PersistentWatch watch = await client.AddWatchAsync(directory, WatchScope.Subtree, cancellation: stop).ConfigureAwait(false);
+        DirectoryListing? listing = await services.Reads.ListAsync(client, directory, latest: true, stop).ConfigureAwait(false);
+        Reset(await ReadAsync(client, ["", .. listing?.Names ?? []]).ConfigureAwait(false));
+        if (!_live.TrySetResult())
         {
-            DirectoryListing? listing = await services.Reads.ListAsync(client, directory, latest: true, stop).ConfigureAwait(false);
-            Reset(await ReadAsync(client, ["", .. listing?.Names ?? []]).ConfigureAwait(false));
-            if (!_live.TrySetResult())
-            {
-                Log.Append(Resync);
-            }
-
-            await FollowAsync(client, watch).ConfigureAwait(false);
+            Log.Append(Resync);
         }
+
+        await FollowAsync(client, watch).ConfigureAwait(false);
     }
 
     /// <summary>Takes in reports until there is a gap in them.</summary>
@@ -122,7 +119,7 @@ internal abstract class Feed<TEvent>(RecipeServices services, string directory) 
                 catch (Exception)
                 {
                     // The reports must not be disposed of while the next one is awaited.
-                    await watch.DisposeAsync().ConfigureAwait(false);
+                    watch.Dispose();
                     await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     throw;
                 }

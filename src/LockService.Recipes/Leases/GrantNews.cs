@@ -72,33 +72,30 @@ internal sealed class GrantNews : IAsyncDisposable
     private async Task RunAsync(CancellationToken stop)
     {
         ZooKeeperClient client = await _services.Sessions.ConnectedAsync(stop).ConfigureAwait(false);
-        PersistentWatch watch = await client.AddWatchAsync(FolderOf(_services), WatchScope.Subtree, cancellation: stop).ConfigureAwait(false);
-        await using (((IAsyncDisposable)watch).ConfigureAwait(false))
+        using PersistentWatch watch = await client.AddWatchAsync(FolderOf(_services), WatchScope.Subtree, cancellation: stop).ConfigureAwait(false);
+        // Who waits first need not wait for that.
+        await _services.Presence.OwnAsync(_services.Lanes.NewDeadline()).ConfigureAwait(false);
+        Interlocked.Increment(ref _begun);
+        foreach (WaitingCaller caller in _services.Callers.All.Where(one => one.IsQueued))
         {
-            // Who waits first need not wait for that.
-            await _services.Presence.OwnAsync(_services.Lanes.NewDeadline()).ConfigureAwait(false);
-            Interlocked.Increment(ref _begun);
-            foreach (WaitingCaller caller in _services.Callers.All.Where(one => one.IsQueued))
+            _ = TryLookAsync(caller);
+        }
+
+        await foreach (WatchEvent report in watch.WithCancellation(stop).ConfigureAwait(false))
+        {
+            if (report.Type is WatchEventType.Gap or WatchEventType.SessionEnded)
             {
-                _ = TryLookAsync(caller);
+                return;
             }
 
-            await foreach (WatchEvent report in watch.WithCancellation(stop).ConfigureAwait(false))
+            string name = LeaseResource.NameOf(report.Path);
+            if (report.Type == WatchEventType.NodeCreated && _services.Callers.Find(name) is { } caller)
             {
-                if (report.Type is WatchEventType.Gap or WatchEventType.SessionEnded)
-                {
-                    return;
-                }
-
-                string name = LeaseResource.NameOf(report.Path);
-                if (report.Type == WatchEventType.NodeCreated && _services.Callers.Find(name) is { } caller)
-                {
-                    _ = TryHearAsync(client, caller);
-                }
-                else if (report.Type == WatchEventType.NodeCreated && name.AsSpan().IndexOfAny(Ask, Done) is var end and > 0)
-                {
-                    _services.Of(LeaseKind.Queued.First(kind => name.AsSpan(0, end).SequenceEqual(kind.Folder))).Queues.HearOfTurn(name[(end + 1)..], isAsking: name[end] == Ask);
-                }
+                _ = TryHearAsync(client, caller);
+            }
+            else if (report.Type == WatchEventType.NodeCreated && name.AsSpan().IndexOfAny(Ask, Done) is var end and > 0)
+            {
+                _services.Of(LeaseKind.Queued.First(kind => name.AsSpan(0, end).SequenceEqual(kind.Folder))).Queues.HearOfTurn(name[(end + 1)..], isAsking: name[end] == Ask);
             }
         }
     }

@@ -3,7 +3,7 @@ using LockService.ZooKeeper.Protocol;
 namespace LockService.ZooKeeper.Session;
 
 /// <summary>The requests of a session that set and remove watches.</summary>
-internal sealed class WatchRequests(ClientSession session, Chroot chroot, TimeProvider clock)
+internal sealed class WatchRequests(ClientSession session, Chroot chroot)
 {
     /// <summary>Held while a watch comes or goes on this side and the request for it is queued: both happen in the same order.</summary>
     private readonly Lock _order = new();
@@ -32,7 +32,7 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot, TimePr
     internal async Task<PersistentWatch> AddAsync(string path, WatchScope scope, int bufferSize, CancellationToken cancellation)
     {
         string serverPath = chroot.Apply(path);
-        var watch = new PersistentWatch(path, scope, bufferSize, chroot, RemoveAsync, clock);
+        var watch = new PersistentWatch(path, scope, bufferSize, chroot, RemoveAsync);
         var request = new PendingRequest<AddWatchMessage, Nothing>(new AddWatchMessage(serverPath, scope), path)
         {
             Change = new PersistentWatching(Table, serverPath, watch),

@@ -74,5 +74,22 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
         await zooKeeper.ThawAsync();
     }
 
+    [Fact]
+    public async Task It_ends_in_time_without_ZooKeeper_however_many_resources_it_has_watched()
+    {
+        for (int i = 0; i < 50; i++)
+        {
+            (await Caller.PostAsync($"/v1/counters/c{i}/increment")).Expect(200);
+            // A watch stays for a minute after its caller has gone.
+            (await Caller.GetAsync($"/v1/counters/c{i}?atLeast=2&waitMs=100")).ExpectProblem(409, "counter-out-of-range");
+        }
+
+        await Cluster.ZooKeeper.StopAsync();
+
+        await Cluster.One.TerminateAsync();
+
+        Assert.Equal(0, await Eventually.CompletesAsync("the service ends", Cluster.One.Exited));
+    }
+
     private protected override async Task<TestServer> StartZooKeeperAsync() => await ZooKeeperServer.StartNewAsync();
 }

@@ -76,7 +76,14 @@ internal sealed class Instance : IAsyncDisposable
     internal Task ShutDownAsync() => EndAsync(async process =>
     {
         await process.TerminateAsync();
-        await Eventually.CompletesAsync("the instance shuts down", process.Exited);
+        try
+        {
+            await Eventually.CompletesAsync("the instance shuts down", process.Exited);
+        }
+        catch (TimeoutException e)
+        {
+            throw new TimeoutException($"{e.Message}\n{process.LogTail()}", e);
+        }
     });
 
     public async ValueTask DisposeAsync()

@@ -28,8 +28,17 @@ internal sealed class FaultScheduler(
 
     /// <summary>Strikes until told to stop, and returns when all that was broken is whole, as far as the nemeses know.</summary>
     /// <exception cref="Exception">A nemesis failed: that is a defect of the suite.</exception>
-    internal Task RunAsync(CancellationToken stop) =>
-        Task.WhenAll(nemeses.GroupBy(choice => choice.Nemesis.Target).Select(group => RunAsync([.. group], new Random((seed * s_targets) + (int)group.Key), stop)));
+    internal async Task RunAsync(CancellationToken stop)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task[] targets =
+            [.. nemeses.GroupBy(choice => choice.Nemesis.Target).Select(group => RunAsync([.. group], new Random((seed * s_targets) + (int)group.Key), end.Token))];
+
+        // One ends early only if it has failed, which is not to be told an hour later.
+        await Task.WhenAny(targets.DefaultIfEmpty(Task.CompletedTask));
+        await end.CancelAsync();
+        await Task.WhenAll(targets);
+    }
 
     private async Task RunAsync((INemesis Nemesis, int Weight)[] choices, Random random, CancellationToken stop)
     {

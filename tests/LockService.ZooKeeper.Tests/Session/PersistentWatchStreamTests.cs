@@ -13,7 +13,7 @@ public sealed class PersistentWatchStreamTests
     [Fact]
     public async Task A_gap_is_reported_also_when_the_reader_empties_the_full_buffer_at_that_moment()
     {
-        await using var watch = new PersistentWatch("/n", WatchScope.Node, 1, new Chroot(""), (_, _) => Task.CompletedTask, TimeProvider.System);
+        using var watch = new PersistentWatch("/n", WatchScope.Node, 1, new Chroot(""), (_, _) => Task.CompletedTask);
         int gaps = 0;
         Task reading = Task.Run(async () =>
         {
@@ -38,7 +38,7 @@ public sealed class PersistentWatchStreamTests
             }
         }
 
-        await watch.DisposeAsync();
+        watch.Dispose();
         await Eventually.CompletesAsync("the stream ends", reading);
         Assert.Equal(s_rounds, gaps);
     }
