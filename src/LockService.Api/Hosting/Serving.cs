@@ -11,12 +11,14 @@ internal static partial class Serving
     {
         Task ended = app.WaitForShutdownAsync();
         Task<StoreLayoutException?> layout = app.Services.GetRequiredService<Coordination>().Layout;
-        if (!layout.IsCompleted || await layout is null)
+        if (!layout.IsCompletedSuccessfully || await layout is null)
         {
             Tell(app.Logger, app.Urls, app.Services.GetRequiredService<ApiOptions>());
         }
 
-        if (await Task.WhenAny(ended, layout) == layout && await layout is { } refusal)
+        // A shutdown before there ever was a connection cancels the look at the layout.
+        await Task.WhenAny(ended, layout);
+        if (layout.IsCompletedSuccessfully && await layout is { } refusal)
         {
             return new StartupException([$"{ApiOptions.Section}:Root: {refusal.Message}"]);
         }

@@ -91,5 +91,15 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
         Assert.Equal(0, await Eventually.CompletesAsync("the service ends", Cluster.One.Exited));
     }
 
+    [Fact]
+    public async Task It_ends_in_good_order_although_it_has_never_reached_ZooKeeper()
+    {
+        await using ServiceProcess service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{FreePort.Next()}");
+
+        await service.TerminateAsync();
+
+        Assert.Equal(0, await Eventually.CompletesAsync("the service ends", service.Exited));
+    }
+
     private protected override async Task<TestServer> StartZooKeeperAsync() => await ZooKeeperServer.StartNewAsync();
 }
