@@ -2,7 +2,7 @@
 # Builds everything and passes all tests. The last line is the sum over all test projects:
 #
 #   tests/run.sh [--long]        ...        N passed, N failed, N skipped
-#   tests/run.sh --faults [--minutes N] [--seed S] [--controls]
+#   tests/run.sh --faults [--minutes N] [--operations N] [--seed S] [--controls]
 #   tests/run.sh --deploy
 #   tests/run.sh --simulate [--operations N] [--first S] [--controls] | --simulate --seed S
 #
@@ -11,7 +11,7 @@
 # fault tests run for hours and nothing is cut off but a hanging test.
 #
 # With --faults only the fault suite runs, for N minutes (20 unless said otherwise) on each kind of store, with the choices of seed S (a new one unless given), and
-# prints its report; with --controls it then runs on services from which a guard was removed, and must find that.
+# prints its report. With --operations it ends once clients have made so many, if that is sooner. With --controls it then runs on services from which a guard was removed, and must find that.
 #
 # With --deploy only the tests of what operators install run, and also those that other runs leave out: the image, Compose, a Kubernetes API server, the
 # Debian package, ten rolling updates. It needs root and micromamba. The update begins at the newest tag v*, or at the revision in LOCKSERVICE_PREVIOUS.
@@ -43,7 +43,7 @@ broken=
 running=
 
 usage() {
-  echo "Usage: tests/run.sh [--long] | --deploy | --faults [--minutes N] [--seed S] [--controls] | --simulate [--operations N] [--first S] [--controls] | --simulate --seed S" >&2
+  echo "Usage: tests/run.sh [--long] | --deploy | --faults [--minutes N] [--operations N] [--seed S] [--controls] | --simulate [--operations N] [--first S] [--controls] | --simulate --seed S" >&2
   exit 2
 }
 
@@ -60,8 +60,8 @@ while [[ $# -gt 0 ]]; do
     --deploy) deploy=1 ;;
     --simulate) simulate=1 ;;
     --operations | --first)
-      [[ -n $simulate && ${2:-} =~ ^[0-9]+$ ]] || usage
-      simulation+=("$1" "$2")
+      [[ (-n $simulate || (-n $faults && $1 == --operations)) && ${2:-} =~ ^[0-9]+$ ]] || usage
+      if [[ -n $faults ]]; then export LOCKSERVICE_FAULT_OPERATIONS=$2; else simulation+=("$1" "$2"); fi
       shift
       ;;
     --minutes | --seed)

@@ -39,7 +39,7 @@ internal sealed class FaultRun(FaultRunOptions options)
 
         TimeSpan faultsBegan = _clock.GetElapsedTime(_start);
         using var faultsStop = new CancellationTokenSource(options.Duration, _clock);
-        Task enough = StopAfterKillsAsync(cluster, faultsStop);
+        Task enough = StopWhenEnoughAsync(cluster, workloads, faultsStop);
         await Eventually.CompletesAsync("the faults end", scheduler.RunAsync(faultsStop.Token), options.Duration + TimeSpan.FromMinutes(5));
         await enough;
         TimeSpan faultsEnded = _clock.GetElapsedTime(_start);
@@ -92,9 +92,9 @@ internal sealed class FaultRun(FaultRunOptions options)
         return report;
     }
 
-    private async Task StopAfterKillsAsync(FaultCluster cluster, CancellationTokenSource faults)
+    private async Task StopWhenEnoughAsync(FaultCluster cluster, IReadOnlyList<IWorkload> workloads, CancellationTokenSource faults)
     {
-        while (!faults.IsCancellationRequested && KillsOf(cluster) < options.Kills)
+        while (!faults.IsCancellationRequested && KillsOf(cluster) < options.Kills && workloads.Sum(workload => workload.Operations) < options.Operations)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(100), _clock, faults.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

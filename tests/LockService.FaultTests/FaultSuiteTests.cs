@@ -10,7 +10,7 @@ namespace LockService.FaultTests;
 
 /// <summary>
 /// The suite. <c>LOCKSERVICE_FAULT_MINUTES</c> is how long faults strike; without it a short run with the same seed every time, without the faults
-/// that last longest. <c>LOCKSERVICE_SEED</c> repeats a run's choices.
+/// that last longest. <c>LOCKSERVICE_FAULT_OPERATIONS</c> ends them after so many operations, if that is sooner. <c>LOCKSERVICE_SEED</c> repeats a run's choices.
 /// </summary>
 public sealed class FaultSuiteTests(ITestOutputHelper output)
 {
@@ -38,6 +38,7 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
         {
             Duration = minutes is { } given ? TimeSpan.FromMinutes(given) : s_short,
             Seed = Seeds.Draw(output.WriteLine, minutes is null ? ShortSeed : null),
+            Operations = Number("LOCKSERVICE_FAULT_OPERATIONS") is { } operations ? (long)operations : long.MaxValue,
             IsEmbedded = isEmbedded,
             Nemeses = isEmbedded ? NemesisSet.Embedded() : minutes is null ? NemesisSet.Short() : NemesisSet.Long(),
         };
