@@ -29,8 +29,8 @@ internal abstract class DependentNodes<T>
     /// <summary>The write has happened. May be called on any thread, and must neither block nor throw.</summary>
     internal abstract void Conclude(string path, T before, T after, CommitResult written);
 
-    /// <summary>Adds what asks the instances that write a document again and again to let this one have its turn, or tells them that it has had it.</summary>
-    internal abstract void AddTurnNotice(AtomicWrite unit, string path, bool isAsking);
+    /// <summary>Adds what asks the instances that write a document again and again for a pause. Zero tells them that this one has had its turn.</summary>
+    internal abstract void AddTurnNotice(AtomicWrite unit, string path, TimeSpan pause);
 
     /// <summary>One of these operations was refused: learns what the next attempt must know.</summary>
     internal abstract Task LearnAsync(string path, AtomicWrite unit, CommitResult refusal, T after, Deadline deadline);

@@ -206,8 +206,8 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
         }
     }
 
-    /// <summary>An instance asks for its turn at a document, or has had it.</summary>
-    internal void HearOfTurn(string name, bool isAsking) => _lines.GetValueOrDefault(name)?.Turns.Hear(isAsking);
+    /// <summary>An instance asks for a pause at a document; zero if it has had its turn.</summary>
+    internal void HearOfTurn(string name, TimeSpan pause) => _lines.GetValueOrDefault(name)?.Turns.Hear(pause);
 
     /// <summary>Takes note of a document that was read, so that the next change need not read it.</summary>
     /// <returns>Its content; none if the node is no document of this kind.</returns>

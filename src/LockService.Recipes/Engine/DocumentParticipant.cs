@@ -59,7 +59,9 @@ internal sealed class DocumentParticipant<T, TOutcome>(
         return true;
     }
 
-    internal override Task GiveWayAsync() => _line.Turns.GiveWayAsync();
+    internal override Task GiveWayAsync() => _line.GiveWayAsync().AsTask();
+
+    internal override void AddTurnNotice(AtomicWrite unit, TimeSpan pause) => kind.Dependents?.AddTurnNotice(unit, Resource, pause);
 
     internal override Task TakeInAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {

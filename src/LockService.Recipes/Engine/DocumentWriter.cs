@@ -31,9 +31,6 @@ internal sealed class DocumentWriter<T, TOutcome>(
     /// </summary>
     private static readonly TimeSpan s_fresh = TimeSpan.FromSeconds(10);
 
-    /// <summary>After so many refusals in a row the other instances are asked for a turn.</summary>
-    private const int RefusalsBeforeAsking = 3;
-
     /// <summary>How long changes that have to wait anyway may wait for one that frees something.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMilliseconds(50);
 
@@ -80,11 +77,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
                 continue;
             }
 
-            if (known is not null && kind.Dependents is null)
-            {
-                await Turns.GiveWayAsync().ConfigureAwait(false);
-            }
-            else if (known is not null && await Turns.GiveWayIfAskedAsync().ConfigureAwait(false))
+            if (known is not null && await GiveWayAsync().ConfigureAwait(false))
             {
                 // The server that has told of the other one's turn has its write.
                 known = await ReadAsync(latest: false, deadline).ConfigureAwait(false);
@@ -109,9 +102,9 @@ internal sealed class DocumentWriter<T, TOutcome>(
             }
 
             AtomicWrite? unit = UnitFor(present, content, applied);
-            if (unit is not null && refusals >= RefusalsBeforeAsking)
+            if (unit is not null && refusals >= TurnTaking.RefusalsBeforeAsking)
             {
-                kind.Dependents?.AddTurnNotice(unit, path, isAsking: false);
+                kind.Dependents?.AddTurnNotice(unit, path, TimeSpan.Zero);
             }
 
             long began = services.Clock.GetTimestamp();
@@ -145,10 +138,10 @@ internal sealed class DocumentWriter<T, TOutcome>(
                 continue;
             }
 
-            if (++refusals % RefusalsBeforeAsking == 0 && kind.Dependents is { } dependents)
+            if (++refusals % TurnTaking.RefusalsBeforeAsking == 0 && kind.Dependents is { } dependents)
             {
                 var asking = new AtomicWrite($"{path}?");
-                dependents.AddTurnNotice(asking, path, isAsking: true);
+                dependents.AddTurnNotice(asking, path, TurnTaking.PauseFor(services.Clock.GetElapsedTime(began)));
                 if (await services.Lanes.CommitAsync(asking, deadline, CancellationToken.None).ConfigureAwait(false) is { Committed: false } unheard)
                 {
                     await dependents.LearnAsync(path, asking, unheard, content, deadline).ConfigureAwait(false);
@@ -162,6 +155,19 @@ internal sealed class DocumentWriter<T, TOutcome>(
     protected override bool IsUrgent(DocumentChange<T, TOutcome> change) => !change.IsPatient;
 
     protected override void Fail(Exception failure) => Round.ForEach(change => change.TrySetException(failure));
+
+    /// <summary>Lets other instances have their turn before a write that is built on what this one knows: now and then, or when they ask, where they can.</summary>
+    /// <returns>Whether one has asked, so that what was known is probably not so any more.</returns>
+    internal async ValueTask<bool> GiveWayAsync()
+    {
+        if (kind.Dependents is not null)
+        {
+            return await Turns.GiveWayIfAskedAsync().ConfigureAwait(false);
+        }
+
+        await Turns.GiveWayAsync().ConfigureAwait(false);
+        return false;
+    }
 
     /// <summary>
     /// Takes what the last write left, for a round or a visitor, who tells in turn what their own write leaves (<see cref="Know"/>). If nobody tells, it is

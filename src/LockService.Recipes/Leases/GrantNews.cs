@@ -1,3 +1,4 @@
+using System.Globalization;
 using LockService.Recipes.Store;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging;
@@ -12,11 +13,8 @@ internal sealed class GrantNews : IAsyncDisposable
 {
     private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Between the folder and the name of a queue at which somebody wants their turn. No lease has it in its name.</summary>
+    /// <summary>Between the parts of a <see cref="TurnNotice"/>. No lease has it in its name.</summary>
     private const char Ask = '?';
-
-    /// <summary>The same when they have had it.</summary>
-    private const char Done = '!';
 
     private readonly LeaseServices _services;
     private readonly BackgroundLoop _loop = new();
@@ -36,9 +34,9 @@ internal sealed class GrantNews : IAsyncDisposable
 
     internal static string FolderOf(RecipeServices services) => $"{services.Options.Root}/granted";
 
-    /// <summary>A node that asks all instances for a turn at a queue, or tells them that it is over.</summary>
-    internal static string TurnNotice(RecipeServices services, LeaseKind kind, string name, bool isAsking) =>
-        $"{FolderOf(services)}/{kind.Folder}{(isAsking ? Ask : Done)}{ResourceName.ToNode(name)}";
+    /// <summary>A node that asks all instances for a pause at a queue, in milliseconds. Zero ends it.</summary>
+    internal static string TurnNotice(RecipeServices services, LeaseKind kind, string name, TimeSpan pause) =>
+        string.Create(CultureInfo.InvariantCulture, $"{FolderOf(services)}/{kind.Folder}{Ask}{(int)pause.TotalMilliseconds}{Ask}{ResourceName.ToNode(name)}");
 
     /// <summary>Reads the queues in which a caller waits, and tells it what has become of it.</summary>
     internal async Task LookAsync(WaitingCaller caller, CancellationToken cancellation)
@@ -93,9 +91,9 @@ internal sealed class GrantNews : IAsyncDisposable
             {
                 _ = TryHearAsync(client, caller);
             }
-            else if (report.Type == WatchEventType.NodeCreated && name.AsSpan().IndexOfAny(Ask, Done) is var end and > 0)
+            else if (report.Type == WatchEventType.NodeCreated && name.Split(Ask, 3) is [var folder, var pause, var queue] && int.TryParse(pause, CultureInfo.InvariantCulture, out int ms))
             {
-                _services.Of(LeaseKind.Queued.First(kind => name.AsSpan(0, end).SequenceEqual(kind.Folder))).Queues.HearOfTurn(name[(end + 1)..], isAsking: name[end] == Ask);
+                _services.Of(LeaseKind.Queued.First(kind => kind.Folder == folder)).Queues.HearOfTurn(queue, TimeSpan.FromMilliseconds(ms));
             }
         }
     }

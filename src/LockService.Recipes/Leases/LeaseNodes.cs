@@ -246,9 +246,9 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
         }
     }
 
-    internal override void AddTurnNotice(AtomicWrite unit, string path, bool isAsking)
+    internal override void AddTurnNotice(AtomicWrite unit, string path, TimeSpan pause)
     {
-        string notice = GrantNews.TurnNotice(services, kind, LeaseResource.NameOf(path), isAsking);
+        string notice = GrantNews.TurnNotice(services, kind, LeaseResource.NameOf(path), pause);
         unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
 

@@ -27,8 +27,11 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
     /// <summary>Slow writes are those of a ZooKeeper that has other troubles.</summary>
     private static readonly TimeSpan s_longestPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Somebody who asks for a turn has it within so many writes of this instance, and this time at least.</summary>
-    private const int AskedPauses = 4;
+    /// <summary>After so many refusals in a row the other instances are asked for a turn.</summary>
+    internal const int RefusalsBeforeAsking = 3;
+
+    /// <summary>Who asks for a turn has it within so many writes of their own, and this time at least.</summary>
+    private const int AskedWrites = 10;
     private static readonly TimeSpan s_askedPause = TimeSpan.FromMilliseconds(10);
 
     private AskedTurn? _asked;
@@ -57,8 +60,22 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
         }
     }
 
-    /// <summary>An instance asks for its turn, or has had it. May be called by any thread.</summary>
-    internal void Hear(bool isAsking) => Interlocked.Exchange(ref _asked, isAsking ? new AskedTurn(clock.GetTimestamp()) : null)?.TrySetResult();
+    /// <summary>The pause that an instance asks for whose last write took so long. Only it knows how far it is from ZooKeeper.</summary>
+    internal static TimeSpan PauseFor(TimeSpan write) => TimeSpan.FromTicks(Math.Clamp(write.Ticks * AskedWrites, s_askedPause.Ticks, s_longestPause.Ticks));
+
+    /// <summary>An instance asks for a pause; or for none, since it has had its turn. May be called by any thread.</summary>
+    internal void Hear(TimeSpan pause)
+    {
+        if (pause > TimeSpan.Zero)
+        {
+            // A pause that has begun goes on.
+            Volatile.Write(ref _asked, new(clock.GetTimestamp(), pause, Volatile.Read(ref _asked)?.Over ?? new(TaskCreationOptions.RunContinuationsAsynchronously)));
+        }
+        else
+        {
+            Interlocked.Exchange(ref _asked, null)?.Over.TrySetResult();
+        }
+    }
 
     /// <summary>Waits before a write that is built on what this instance knows, until an instance that has asked for its turn has had it, or could have.</summary>
     /// <returns>Whether it has waited: what it knew is probably not so any more.</returns>
@@ -69,11 +86,10 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
             return false;
         }
 
-        TimeSpan pause = _pause * AskedPauses;
-        TimeSpan left = (pause < s_askedPause ? s_askedPause : pause < s_longestPause ? pause : s_longestPause) - clock.GetElapsedTime(asked.At);
+        TimeSpan left = asked.Pause - clock.GetElapsedTime(asked.At);
         if (left > TimeSpan.Zero)
         {
-            await asked.Task.WaitAsync(left, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await asked.Over.Task.WaitAsync(left, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         Interlocked.CompareExchange(ref _asked, null, asked);
@@ -92,10 +108,8 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
     /// <summary>Another instance was faster.</summary>
     internal void WasRefused() => (_refusedAt, _writes) = (clock.GetTimestamp(), 0);
 
-    /// <summary>Completes when the turn is over.</summary>
-    private sealed class AskedTurn(long at) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
-    {
-        /// <summary>When it was asked for, as a timestamp of the clock.</summary>
-        internal long At => at;
-    }
+    /// <param name="At">When it was asked for, as a timestamp of the clock.</param>
+    /// <param name="Pause">How long it lasts at most.</param>
+    /// <param name="Over">Completes when the instance tells that it has had it.</param>
+    private sealed record AskedTurn(long At, TimeSpan Pause, TaskCompletionSource Over);
 }

@@ -8,6 +8,7 @@ public sealed class LockTurnTests
 {
     private const int LatencyMs = 5;
     private static readonly AcquireOptions s_wait = new() { Owner = "holder", Wait = TimeSpan.FromMinutes(1) };
+    private static readonly AcquireOptions s_briefly = new() { Owner = "other", Wait = TimeSpan.FromSeconds(5) };
 
     [Fact]
     public Task An_instance_that_hands_over_without_a_break_lets_another_one_in_and_goes_on_as_soon_as_that_has_written() => Scenario.PlayAsync(async site =>
@@ -41,4 +42,67 @@ public sealed class LockTurnTests
             await instance.Locks.ReleaseAsync("a", grant.LeaseId);
         }
     });
+
+    [Theory]
+    [InlineData(1, 5)]
+    [InlineData(1, 25)]
+    [InlineData(4, 5)]
+    public Task Instances_that_are_farther_from_ZooKeeper_have_their_turns(int count, int latencyMs) => Scenario.PlayAsync(async site =>
+    {
+        (Coordination near, Coordination[] far) = (site.StartDistant(1, latencyMs: 0.5)[0], site.StartDistant(count, latencyMs));
+
+        await WhileBusyAsync(site, near, s_wait, () => Task.WhenAll(far.Select(async instance =>
+        {
+            LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", s_briefly, default));
+            Assert.True(await instance.Locks.ReleaseAsync("a", grant.LeaseId, null));
+        })));
+    });
+
+    [Fact]
+    public Task Several_locks_are_granted_although_another_instance_hands_one_of_them_over_without_a_break() => Scenario.PlayAsync(async site =>
+    {
+        (Coordination near, Coordination far) = (site.StartDistant(1, latencyMs: 0.5)[0], site.StartDistant(1, LatencyMs)[0]);
+
+        await WhileBusyAsync(site, near, s_wait, async () =>
+        {
+            LockGrant grant = await Instances.GrantedAsync(far.MultiLocks.AcquireAsync(Both(LockMode.Exclusive), s_briefly, default));
+            Assert.True(await far.MultiLocks.ReleaseAsync(grant.LeaseId, null));
+        });
+    });
+
+    [Fact]
+    public Task Several_locks_are_released_although_callers_of_another_instance_share_one_of_them_without_a_break() => Scenario.PlayAsync(async site =>
+    {
+        Coordination[] instances = site.StartDistant(2, LatencyMs);
+        LockGrant grant = await Instances.GrantedAsync(instances[1].MultiLocks.AcquireAsync(Both(LockMode.Shared), s_briefly, default));
+
+        await WhileBusyAsync(site, instances[0], s_wait with { Mode = LockMode.Shared }, async () => Assert.True(await instances[1].MultiLocks.ReleaseAsync(grant.LeaseId, null)));
+    });
+
+    private static LockMember[] Both(LockMode mode) => [new("a", mode), new("b", mode)];
+
+    /// <summary>Does something while eight callers of an instance take the lock and give it back without a break.</summary>
+    private static async Task WhileBusyAsync(VirtualSite site, Coordination instance, AcquireOptions options, Func<Task> act)
+    {
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        bool isOver = false;
+        Task busy = Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
+        {
+            while (!isOver)
+            {
+                LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", options, default));
+                await instance.Locks.ReleaseAsync("a", grant.LeaseId, null);
+            }
+        }));
+        await site.PassAsync(TimeSpan.FromSeconds(0.2));
+        try
+        {
+            await act();
+        }
+        finally
+        {
+            isOver = true;
+            await busy;
+        }
+    }
 }

@@ -62,6 +62,12 @@ internal sealed class MultiDocumentTransaction(RecipeServices services, IEnumera
                 }
 
                 addOthers(unit);
+                if (refusals >= TurnTaking.RefusalsBeforeAsking)
+                {
+                    Array.ForEach(used, part => part.AddTurnNotice(unit, TimeSpan.Zero));
+                }
+
+                long began = services.Clock.GetTimestamp();
                 CommitResult result = await services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false);
                 if (result.Committed)
                 {
@@ -75,8 +81,10 @@ internal sealed class MultiDocumentTransaction(RecipeServices services, IEnumera
                     return null;
                 }
 
+                TimeSpan write = services.Clock.GetElapsedTime(began);
                 await RecoverAsync(used, unit, result, deadline).ConfigureAwait(false);
-                if (++refusals >= QuickAttempts)
+                bool hasAsked = ++refusals % TurnTaking.RefusalsBeforeAsking == 0 && await AskForTurnAsync(used, TurnTaking.PauseFor(write), deadline).ConfigureAwait(false);
+                if (refusals >= QuickAttempts && !hasAsked)
                 {
                     await Task.Delay(s_pause * (0.5 + Chance.Share()), services.Clock, CancellationToken.None).ConfigureAwait(false);
                 }
@@ -137,6 +145,25 @@ internal sealed class MultiDocumentTransaction(RecipeServices services, IEnumera
             await part.TakeInAsync(nodes[from..(from + count)], deadline).ConfigureAwait(false);
             from += count;
         }
+    }
+
+    /// <returns>Whether other instances have been asked.</returns>
+    private async Task<bool> AskForTurnAsync(TransactionParticipant[] used, TimeSpan pause, Deadline deadline)
+    {
+        var asking = new AtomicWrite($"{_parts[0].Resource}?");
+        Array.ForEach(used, part => part.AddTurnNotice(asking, pause));
+        if (asking.Operations.Count == 0)
+        {
+            return false;
+        }
+
+        CommitResult result = await services.Lanes.CommitAsync(asking, deadline, CancellationToken.None).ConfigureAwait(false);
+        if (!result.Committed)
+        {
+            await RecoverAsync(used, asking, result, deadline).ConfigureAwait(false);
+        }
+
+        return result.Committed;
     }
 
     private static async Task RecoverAsync(TransactionParticipant[] used, AtomicWrite unit, CommitResult refusal, Deadline deadline)

@@ -24,6 +24,11 @@ internal abstract class TransactionParticipant(string resource)
     /// <summary>Lets other instances have their turn before a write that is built on what this one knows. Default: there is none to give way to.</summary>
     internal virtual Task GiveWayAsync() => Task.CompletedTask;
 
+    /// <summary>Adds what asks other instances for a pause. Zero tells them that this one has had its turn. Default: they cannot be asked.</summary>
+    internal virtual void AddTurnNotice(AtomicWrite unit, TimeSpan pause)
+    {
+    }
+
     /// <summary>Takes in the nodes, null for each that does not exist, and forgets what was decided on an earlier state.</summary>
     /// <exception cref="WrongKindException">Something else is kept there.</exception>
     internal virtual Task TakeInAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline) => Task.CompletedTask;
