@@ -96,5 +96,4 @@ catch (Exception e) when (StartupException.From(e) is { } mistakes)
 }
 
 StartupException? refusal = await app.ServeAsync();
-await app.DisposeAsync();
 return refusal?.Report() ?? 0;

@@ -5,9 +5,35 @@ namespace LockService.Api.Hosting;
 /// <summary>What the service does between its start and its end.</summary>
 internal static partial class Serving
 {
-    /// <summary>Tells where it is, and serves until it is told to end or turns out to have been started on the store of another version. It has served nobody then.</summary>
+    /// <summary>
+    /// Tells where it is, and serves until it is told to end or turns out to have been started on the store of another version. It has served nobody then.
+    /// What is not done at the <see cref="GracefulShutdown.Deadline"/> is left undone.
+    /// </summary>
     /// <returns>What the operator has to mend; null if the service was told to end.</returns>
     internal static async Task<StartupException?> ServeAsync(this WebApplication app)
+    {
+        ILogger log = app.Logger;
+        using var overdue = new CancellationTokenSource();
+        using CancellationTokenRegistration stopping = app.Lifetime.ApplicationStopping.Register(() => overdue.CancelAfter(GracefulShutdown.Deadline));
+        try
+        {
+            // On another thread: exporters block theirs while they are disposed.
+            return await Task.Run(async () =>
+            {
+                await using (app)
+                {
+                    return await ServeUntilEndAsync(app);
+                }
+            }).WaitAsync(overdue.Token);
+        }
+        catch (OperationCanceledException) when (overdue.IsCancellationRequested)
+        {
+            Log.Overdue(log);
+            return null;
+        }
+    }
+
+    private static async Task<StartupException?> ServeUntilEndAsync(WebApplication app)
     {
         Task ended = app.WaitForShutdownAsync();
         Task<StoreLayoutException?> layout = app.Services.GetRequiredService<Coordination>().Layout;
@@ -68,5 +94,8 @@ internal static partial class Serving
 
         [LoggerMessage(5, LogLevel.Information, "The state is in memory, and gone when the service ends")]
         internal static partial void KeepsNothing(ILogger log);
+
+        [LoggerMessage(6, LogLevel.Warning, "The shutdown was cut short: ZooKeeper or the collector of telemetry did not answer in time")]
+        internal static partial void Overdue(ILogger log);
     }
 }

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using LockService.Testing;
 using Xunit;
 
@@ -89,6 +91,28 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
         await Cluster.One.TerminateAsync();
 
         Assert.Equal(0, await Eventually.CompletesAsync("the service ends", Cluster.One.Exited));
+    }
+
+    [Fact]
+    public async Task It_is_cut_short_when_neither_ZooKeeper_nor_the_collector_answers()
+    {
+        // The system takes connections for it, and nobody reads them.
+        using var collector = new TcpListener(IPAddress.Loopback, 0);
+        collector.Start();
+        var zooKeeper = (ZooKeeperServer)Cluster.ZooKeeper;
+        await using ServiceProcess service = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            zooKeeper.ConnectString,
+            [$"OTEL_EXPORTER_OTLP_ENDPOINT=http://{collector.LocalEndpoint}", "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf", "OTEL_EXPORTER_OTLP_TIMEOUT=60000"],
+            ["--LockService:DrainDelayMs=5000"]);
+        await service.ReadyAsync();
+        await zooKeeper.FreezeAsync();
+
+        await service.TerminateAsync();
+
+        Assert.Equal(0, await Eventually.CompletesAsync("the service ends", service.Exited));
+        await zooKeeper.ThawAsync();
+        await Eventually.TrueAsync("it has told why", () => service.Log.Contains("The shutdown was cut short", StringComparison.Ordinal));
     }
 
     [Fact]
