@@ -29,6 +29,7 @@ public sealed class NodeBackupTests : IDisposable
         await using ZooKeeperClient client = Open(node.Port!.Value);
         await FillAsync(client, "/first");
         SortedDictionary<string, string> original = await TreeContent.ReadAsync(client);
+        long session = (await client.ExistsAsync("/first/ephemeral"))!.Value.EphemeralOwner;
         node.Dispose();
 
         MovedData up = NodeBackup.RestoreEnsemble(BackUp(Data).Path, Copy);
@@ -44,6 +45,10 @@ public sealed class NodeBackupTests : IDisposable
         using ZooKeeperNode again = Start(Back);
         await using ZooKeeperClient onNode = Open(again.Port!.Value);
 
+        // Sessions get other ids on a server.
+        long owner = (await onServer.ExistsAsync("/first/ephemeral"))!.Value.EphemeralOwner;
+        original["/first/ephemeral"] = original["/first/ephemeral"].Replace($"{session}", $"{owner}", StringComparison.Ordinal);
+        Assert.NotEqual(0, owner);
         Assert.Equal(original, moved);
         Assert.Equal(original.Count + 1, up.Nodes);
         Assert.True(up.HasTtl);
@@ -129,6 +134,70 @@ public sealed class NodeBackupTests : IDisposable
         using ZooKeeperNode node = Start(Back);
         await using ZooKeeperClient onNode = Open(node.Port!.Value);
         Assert.Equal(content, await TreeContent.ReadAsync(onNode));
+    }
+
+    [Fact]
+    public async Task A_session_of_the_original_is_not_taken_up_by_a_restored_ensemble()
+    {
+        await using ZooKeeperServer old = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions { TickTimeMs = 3000 });
+        using var proxy = new ZooKeeperProxy(old.Port);
+        await using var holder = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString), SessionTimeout = TimeSpan.FromSeconds(60) });
+        await holder.CreateAsync("/released", mode: CreateMode.Ephemeral);
+        NodeBackup.RestoreEnsemble(BackUp(old.DataDirectory).Path, Copy);
+        await holder.DeleteAsync("/released");
+        await holder.CreateAsync("/held", mode: CreateMode.Ephemeral);
+
+        await using ZooKeeperServer restored = await ZooKeeperServer.StartNewAsync(
+            new ZooKeeperServerOptions { TickTimeMs = 3000, Snapshots = Path.Combine(Copy, "version-2") });
+        proxy.Retarget(restored.Port);
+        await proxy.CutAsync(holder);
+
+        // It must learn that its session has ended: "/held" is free for anybody.
+        await Assert.ThrowsAnyAsync<ZooKeeperException>(async () =>
+        {
+            await holder.WhenConnectedAsync();
+            await holder.ExistsAsync("/held");
+        });
+    }
+
+    [Fact]
+    public async Task A_log_that_is_missing_between_the_snapshot_and_a_later_log_is_noticed()
+    {
+        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
+        foreach (string path in new[] { "/first", "/second", "/third" })
+        {
+            await using (ZooKeeperClient client = Open(server.Port))
+            {
+                await client.CreateAsync(path);
+            }
+
+            // Each start writes a snapshot and begins a log.
+            await server.RestartAsync();
+        }
+
+        await server.StopAsync();
+        string[] logs = [.. server.TransactionLogs().OrderBy(file => Convert.ToInt64(Path.GetExtension(file)[1..], 16))];
+        string version = Directory.CreateDirectory(Path.Combine(Copy, "version-2")).FullName;
+        string oldest = Path.Combine(server.DataDirectory, "version-2", $"snapshot.{server.Snapshots().Min():x}");
+        foreach (string file in logs.Where(log => File.ReadAllBytes(log).AsSpan().IndexOf("/second"u8) < 0).Append(oldest))
+        {
+            File.Copy(file, Path.Combine(version, Path.GetFileName(file)));
+        }
+
+        Assert.Contains("are missing", Refusal(() => BackUp(Copy)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Tokens_rise_when_a_backup_is_restored_by_its_name_and_by_a_link()
+    {
+        await TokenAsync(Data);
+        string backup = BackUp(Data).Path;
+        string link = File.CreateSymbolicLink(Path.Combine(Directory.CreateDirectory(Copy).FullName, "latest"), backup).FullName;
+
+        long first = await TokenAsync(NodeBackup.RestoreNode(backup, $"{Back}1").Path);
+        long second = await TokenAsync(NodeBackup.RestoreNode(link, $"{Back}2").Path);
+
+        Assert.True(second > first, $"{second} after {first}");
     }
 
     [Fact]

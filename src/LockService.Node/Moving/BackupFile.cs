@@ -28,7 +28,8 @@ internal static class BackupFile
             throw new InvalidDataException($"{path} is a snapshot of ZooKeeper. Make a backup of it first.");
         }
 
-        using FileStream restores = OpenRestores(Path.Join(Path.GetDirectoryName(Path.GetFullPath(path)), Restores));
+        var named = new FileInfo(path);
+        using FileStream restores = OpenRestores(Path.Join(Path.GetDirectoryName((named.ResolveLinkTarget(returnFinalTarget: true) ?? named).FullName), Restores));
         using var reader = new StreamReader(restores);
         string text = reader.ReadToEnd();
         foreach (string line in text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))

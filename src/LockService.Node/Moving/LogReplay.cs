@@ -25,6 +25,12 @@ internal sealed class LogReplay(ServerState state)
         var header = new Header(session, reader.ReadLong(), reader.ReadLong());
         if (header.Zxid > state.Zxid)
         {
+            // Transactions are numbered without gaps, from 1 in each epoch.
+            if (header.Zxid != state.Zxid + 1 && (uint)header.Zxid != 1)
+            {
+                throw new InvalidDataException($"The transactions between {state.Zxid:x} and {header.Zxid:x} are missing. Take all logs, or the files of another server.");
+            }
+
             Carry((OpCode)reader.ReadInt(), header, ref reader);
             state.Tree.Settle();
             (state.Zxid, state.ChangedAt) = (header.Zxid, header.Time);

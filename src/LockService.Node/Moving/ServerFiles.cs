@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Security.Cryptography;
 using LockService.Node.Storage;
 
 namespace LockService.Node.Moving;
@@ -21,7 +22,11 @@ internal static class ServerFiles
         string version = Path.Combine(directory, Version);
         PrivateFiles.CreateDirectory(directory);
         PrivateFiles.CreateDirectory(version);
-        SnapshotWriter.WriteFile(state, Path.Combine(version, $"{Snapshot}{state.NextZxid:x}"), Path.Combine(directory, "unfinished"), SnapshotWriter.NoDatabaseId);
+
+        // A server derives a session's password from its id. Under the old id its client would go on, and count on nodes that it made after the backup.
+        // The highest byte stays: it tells the server.
+        long sessionMask = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) >>> 8 | 1;
+        SnapshotWriter.WriteFile(state, Path.Combine(version, $"{Snapshot}{state.NextZxid:x}"), Path.Combine(directory, "unfinished"), SnapshotWriter.NoDatabaseId, sessionMask);
     }
 
     /// <summary>Reads the newest snapshot and what came after it. The server may run meanwhile: then this is what it had at some moment.</summary>

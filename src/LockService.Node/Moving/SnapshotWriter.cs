@@ -9,7 +9,9 @@ namespace LockService.Node.Moving;
 /// <remarks>
 /// Servers since 3.6 add a digest of the nodes, and since 3.9 the last transaction. Both may be missing: the name of the file tells the transaction.
 /// </remarks>
-internal sealed class SnapshotWriter(Stream output) : IDisposable
+/// <param name="output">Gets the snapshot.</param>
+/// <param name="sessionMask">The bits that are flipped in the id of each session.</param>
+internal sealed class SnapshotWriter(Stream output, long sessionMask) : IDisposable
 {
     /// <summary>The <c>dbid</c> that servers write.</summary>
     internal const long NoDatabaseId = -1;
@@ -32,17 +34,16 @@ internal sealed class SnapshotWriter(Stream output) : IDisposable
     internal static ReadOnlySpan<byte> Magic => "ZKSN"u8;
 
     /// <summary>Writes a file, which has another name until it is complete.</summary>
-    internal static void WriteFile(ServerState state, string path, string unfinished, long databaseId)
+    internal static void WriteFile(ServerState state, string path, string unfinished, long databaseId, long sessionMask = 0)
     {
         File.Delete(unfinished);
         using (FileStream file = PrivateFiles.Create(unfinished))
-        using (var writer = new SnapshotWriter(file))
+        using (var writer = new SnapshotWriter(file, sessionMask))
         {
             writer.Write(state, databaseId);
-            file.Flush(flushToDisk: true);
         }
 
-        File.Move(unfinished, path);
+        PrivateFiles.Finish(unfinished, path);
     }
 
     // int magic, int version, long dbid; map<long session, int timeout>; map<long number, vector<ACL>>; nodes; ustring "/"; long sum, ustring "/"
@@ -54,7 +55,7 @@ internal sealed class SnapshotWriter(Stream output) : IDisposable
         _bytes.WriteInt(state.Sessions.Count);
         foreach ((long session, TimeSpan timeout) in state.Sessions)
         {
-            _bytes.WriteLong(session);
+            _bytes.WriteLong(session ^ sessionMask);
             _bytes.WriteInt((int)timeout.TotalMilliseconds);
         }
 
@@ -107,7 +108,7 @@ internal sealed class SnapshotWriter(Stream output) : IDisposable
         _bytes.WriteInt(node.Version);
         _bytes.WriteInt(node.Creations);
         _bytes.WriteInt(node.AclVersion);
-        _bytes.WriteLong(OwnerField.Of(node));
+        _bytes.WriteLong(OwnerField.Of(node) ^ (node.Kind == NodeKind.Ephemeral ? sessionMask : 0));
         _bytes.WriteLong(node.ChildrenZxid);
     }
 

@@ -1,3 +1,5 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace LockService.Node.Storage;
 
 /// <summary>
@@ -35,6 +37,20 @@ internal static class PrivateFiles
         }
 
         return new FileStream(path, options);
+    }
+
+    /// <summary>Gives a file that is complete its name. Nobody finds half a file under that, and it is there after a crash.</summary>
+    internal static void Finish(string unfinished, string path)
+    {
+        Flush(unfinished);
+        File.Move(unfinished, path);
+        Flush(path);
+
+        static void Flush(string path)
+        {
+            using SafeFileHandle file = File.OpenHandle(path, access: FileAccess.ReadWrite);
+            RandomAccess.FlushToDisk(file);
+        }
     }
 
     /// <summary>Whether others than the owner can do anything in a directory.</summary>

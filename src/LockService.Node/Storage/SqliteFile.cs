@@ -1,4 +1,3 @@
-using Microsoft.Win32.SafeHandles;
 using SQLitePCL;
 using static SQLitePCL.raw;
 
@@ -108,10 +107,7 @@ internal sealed class SqliteFile : IDisposable
             }
         }
 
-        // The second flush is for the name: nobody finds half a copy under it, and it is there after a crash.
-        Flush(unfinished);
-        File.Move(unfinished, path);
-        Flush(path);
+        PrivateFiles.Finish(unfinished, path);
     }
 
     /// <exception cref="StoreFullException">The disk is full.</exception>
@@ -143,10 +139,4 @@ internal sealed class SqliteFile : IDisposable
     }
 
     private static long LengthOf(string path) => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
-
-    private static void Flush(string path)
-    {
-        using SafeFileHandle file = File.OpenHandle(path, access: FileAccess.ReadWrite);
-        RandomAccess.FlushToDisk(file);
-    }
 }
