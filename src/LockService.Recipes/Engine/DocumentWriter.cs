@@ -31,6 +31,9 @@ internal sealed class DocumentWriter<T, TOutcome>(
     /// </summary>
     private static readonly TimeSpan s_fresh = TimeSpan.FromSeconds(10);
 
+    /// <summary>After so many refusals in a row the other instances are asked for a turn.</summary>
+    private const int RefusalsBeforeAsking = 3;
+
     /// <summary>How long changes that have to wait anyway may wait for one that frees something.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMilliseconds(50);
 
@@ -102,7 +105,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
             }
 
             AtomicWrite? unit = UnitFor(present, content, applied);
-            if (unit is not null && refusals >= TurnTaking.RefusalsBeforeAsking)
+            if (unit is not null && refusals >= RefusalsBeforeAsking)
             {
                 kind.Dependents?.AddTurnNotice(unit, path, TimeSpan.Zero);
             }
@@ -138,7 +141,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
                 continue;
             }
 
-            if (++refusals % TurnTaking.RefusalsBeforeAsking == 0 && kind.Dependents is { } dependents)
+            if (++refusals % RefusalsBeforeAsking == 0 && kind.Dependents is { } dependents)
             {
                 var asking = new AtomicWrite($"{path}?");
                 dependents.AddTurnNotice(asking, path, TurnTaking.PauseFor(services.Clock.GetElapsedTime(began)));

@@ -27,9 +27,6 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
     /// <summary>Slow writes are those of a ZooKeeper that has other troubles.</summary>
     private static readonly TimeSpan s_longestPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>After so many refusals in a row the other instances are asked for a turn.</summary>
-    internal const int RefusalsBeforeAsking = 3;
-
     /// <summary>Who asks for a turn has it within so many writes of their own, and this time at least.</summary>
     private const int AskedWrites = 10;
     private static readonly TimeSpan s_askedPause = TimeSpan.FromMilliseconds(10);
@@ -68,8 +65,10 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
     {
         if (pause > TimeSpan.Zero)
         {
-            // A pause that has begun goes on.
-            Volatile.Write(ref _asked, new(clock.GetTimestamp(), pause, Volatile.Read(ref _asked)?.Over ?? new(TaskCreationOptions.RunContinuationsAsynchronously)));
+            // The pause that another one has asked for goes on.
+            AskedTurn? earlier = Volatile.Read(ref _asked);
+            long end = Math.Max(earlier?.End.Timestamp ?? long.MinValue, Deadline.After(pause, clock).Timestamp);
+            Volatile.Write(ref _asked, new(new Deadline(end), earlier?.Over ?? new(TaskCreationOptions.RunContinuationsAsynchronously)));
         }
         else
         {
@@ -86,7 +85,7 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
             return false;
         }
 
-        TimeSpan left = asked.Pause - clock.GetElapsedTime(asked.At);
+        TimeSpan left = asked.End.Remaining(clock);
         if (left > TimeSpan.Zero)
         {
             await asked.Over.Task.WaitAsync(left, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -108,8 +107,7 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
     /// <summary>Another instance was faster.</summary>
     internal void WasRefused() => (_refusedAt, _writes) = (clock.GetTimestamp(), 0);
 
-    /// <param name="At">When it was asked for, as a timestamp of the clock.</param>
-    /// <param name="Pause">How long it lasts at most.</param>
+    /// <param name="End">Until when it lasts at most.</param>
     /// <param name="Over">Completes when the instance tells that it has had it.</param>
-    private sealed record AskedTurn(long At, TimeSpan Pause, TaskCompletionSource Over);
+    private sealed record AskedTurn(Deadline End, TaskCompletionSource Over);
 }

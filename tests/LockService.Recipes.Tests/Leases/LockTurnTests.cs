@@ -1,3 +1,4 @@
+using LockService.Recipes.Store;
 using LockService.Simulation.Scenarios;
 using Xunit;
 
@@ -77,6 +78,30 @@ public sealed class LockTurnTests
         LockGrant grant = await Instances.GrantedAsync(instances[1].MultiLocks.AcquireAsync(Both(LockMode.Shared), s_briefly, default));
 
         await WhileBusyAsync(site, instances[0], s_wait with { Mode = LockMode.Shared }, async () => Assert.True(await instances[1].MultiLocks.ReleaseAsync(grant.LeaseId, null)));
+    });
+
+    [Fact]
+    public Task A_transaction_releases_a_lock_that_callers_of_another_instance_share_without_a_break() => Scenario.PlayAsync(async site =>
+    {
+        Coordination[] instances = site.StartDistant(2, LatencyMs);
+        LockGrant grant = await Instances.GrantedAsync(instances[1].Locks.AcquireAsync("a", s_briefly with { Mode = LockMode.Shared }, default));
+
+        await WhileBusyAsync(site, instances[0], s_wait with { Mode = LockMode.Shared }, async () =>
+            Assert.IsType<TransactionAnswer.Done>(await instances[1].Transactions.RunAsync([], [new TransactionOperation.Release(grant.LeaseId)], [], null, default)));
+    });
+
+    [Fact]
+    public Task A_second_request_for_a_turn_does_not_end_the_pause_of_the_first() => Scenario.PlayAsync(async site =>
+    {
+        var turns = new TurnTaking(() => 2, site.Clock);
+        TimeSpan began = site.Now;
+        turns.Hear(TimeSpan.FromMilliseconds(250));
+        turns.Hear(TimeSpan.FromMilliseconds(10));
+        ValueTask<bool> givingWay = turns.GiveWayIfAskedAsync();
+        turns.Hear(TimeSpan.FromMilliseconds(10));
+
+        Assert.True(await givingWay);
+        Assert.Equal(250, (site.Now - began).TotalMilliseconds, tolerance: 1);
     });
 
     private static LockMember[] Both(LockMode mode) => [new("a", mode), new("b", mode)];

@@ -17,6 +17,9 @@ internal sealed class MultiDocumentTransaction(RecipeServices services, IEnumera
     /// <summary>After so many refusals in a row others write faster than this change, or it can never succeed: it leaves ZooKeeper time for them.</summary>
     private const int QuickAttempts = 4;
 
+    /// <summary>After so many refusals in a row the other instances are asked for a turn. A caller that gives up after three attempts makes its last one in that turn.</summary>
+    private const int RefusalsBeforeAsking = 2;
+
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
 
     private readonly TransactionParticipant[] _parts = [.. parts.OrderBy(part => part.Resource, StringComparer.Ordinal)];
@@ -62,7 +65,7 @@ internal sealed class MultiDocumentTransaction(RecipeServices services, IEnumera
                 }
 
                 addOthers(unit);
-                if (refusals >= TurnTaking.RefusalsBeforeAsking)
+                if (refusals >= RefusalsBeforeAsking)
                 {
                     Array.ForEach(used, part => part.AddTurnNotice(unit, TimeSpan.Zero));
                 }
@@ -83,7 +86,7 @@ internal sealed class MultiDocumentTransaction(RecipeServices services, IEnumera
 
                 TimeSpan write = services.Clock.GetElapsedTime(began);
                 await RecoverAsync(used, unit, result, deadline).ConfigureAwait(false);
-                bool hasAsked = ++refusals % TurnTaking.RefusalsBeforeAsking == 0 && await AskForTurnAsync(used, TurnTaking.PauseFor(write), deadline).ConfigureAwait(false);
+                bool hasAsked = ++refusals % RefusalsBeforeAsking == 0 && await AskForTurnAsync(used, TurnTaking.PauseFor(write), deadline).ConfigureAwait(false);
                 if (refusals >= QuickAttempts && !hasAsked)
                 {
                     await Task.Delay(s_pause * (0.5 + Chance.Share()), services.Clock, CancellationToken.None).ConfigureAwait(false);
