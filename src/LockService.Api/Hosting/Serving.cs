@@ -1,4 +1,5 @@
 using LockService.Recipes;
+using Microsoft.Extensions.Logging.Console;
 
 namespace LockService.Api.Hosting;
 
@@ -13,6 +14,7 @@ internal static partial class Serving
     internal static async Task<StartupException?> ServeAsync(this WebApplication app)
     {
         ILogger log = app.Logger;
+        ConsoleLoggerProvider console = app.Services.GetServices<ILoggerProvider>().OfType<ConsoleLoggerProvider>().Single();
         using var overdue = new CancellationTokenSource();
         using CancellationTokenRegistration stopping = app.Lifetime.ApplicationStopping.Register(() => overdue.CancelAfter(GracefulShutdown.Deadline));
         try
@@ -29,6 +31,9 @@ internal static partial class Serving
         catch (OperationCanceledException) when (overdue.IsCancellationRequested)
         {
             Log.Overdue(log);
+
+            // Waits until its thread has written the line.
+            console.Dispose();
             return null;
         }
     }
