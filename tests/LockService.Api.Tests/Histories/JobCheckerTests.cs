@@ -49,7 +49,7 @@ public sealed class JobCheckerTests
         Job = "report", Name = name, Invoked = Ms(invoked), Ended = Ms(to + 10), Closed = Ms(1000), Work = (Ms(from), Ms(to)), IsDone = true, ExitCode = 0,
     };
 
-    private static void Accepted(params JobCaller[] callers) => Assert.Empty(JobChecker.Check(callers, early: Ms(100), late: Ms(500)).Violations);
+    private static void Accepted(params JobCaller[] callers) => Assert.Empty(JobChecker.Check(callers, early: Ms(100), late: (_, _) => Ms(500)).Violations);
 
-    private static void Rejected(params JobCaller[] callers) => Assert.Single(JobChecker.Check(callers, early: Ms(100), late: Ms(500)).Violations);
+    private static void Rejected(params JobCaller[] callers) => Assert.Single(JobChecker.Check(callers, early: Ms(100), late: (_, _) => Ms(500)).Violations);
 }

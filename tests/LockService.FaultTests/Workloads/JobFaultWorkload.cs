@@ -29,7 +29,7 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
     /// <summary>By how much a lock with a minimum hold may open too early after faults, and a little more.</summary>
     private static readonly TimeSpan s_early = TimeSpan.FromSeconds(1.6);
 
-    /// <summary>How much too late: by a minute after a crash, and by the time for which there was no service.</summary>
+    /// <summary>How much too late: by a minute after a crash, and by the time for which no instance ran. The time for which ZooKeeper was silent comes on top, as for leases.</summary>
     private static readonly TimeSpan s_late = TimeSpan.FromMinutes(3);
 
     private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(30);
@@ -65,7 +65,8 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
 
     public Task<bool> HasSettledAsync() => LockFaultWorkload.AreFreeAsync(_looks, s_jobs.Select((_, number) => NameOf(number)));
 
-    public IReadOnlyList<CheckReport> Check(FaultTimeline faults) => [JobChecker.Check([.. _callers.Select(one => WithWork(one.Id, one.Caller))], s_early, s_late)];
+    public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
+        [JobChecker.Check([.. _callers.Select(one => WithWork(one.Id, one.Caller))], s_early, (from, to) => s_late + LeaseAllowance.Silent(faults.Silences, from, to))];
 
     private static string NameOf(int job) => string.Create(CultureInfo.InvariantCulture, $"job-{job}");
 

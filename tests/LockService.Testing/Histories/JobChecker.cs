@@ -49,8 +49,8 @@ public static class JobChecker
     /// <summary>Checks all jobs.</summary>
     /// <param name="callers">All that tried.</param>
     /// <param name="early">How much too early a period may be over.</param>
-    /// <param name="late">How much too late.</param>
-    public static CheckReport Check(IReadOnlyList<JobCaller> callers, TimeSpan early, TimeSpan late)
+    /// <param name="late">How much too late, given the end of a job and when somebody was told of it.</param>
+    public static CheckReport Check(IReadOnlyList<JobCaller> callers, TimeSpan early, Func<TimeSpan, TimeSpan, TimeSpan> late)
     {
         ArgumentNullException.ThrowIfNull(callers);
         var violations = new List<string>();
@@ -62,9 +62,17 @@ public static class JobChecker
                                 where next != one && next.Work!.Value.From >= one.Work!.Value.From
                                 where next.Work!.Value.From <= one.Work!.Value.To || (IsSettled(one) && next.Work!.Value.From < one.Invoked + one.Closed - early)
                                 select $"It was run twice: by {one}; by {next}.");
-            violations.AddRange(job
-                .Where(one => one.RunBy is not null && !runs.Any(run => run.Name == one.RunBy && run.IsDone && run.Work!.Value.To + run.Closed + late > one.Invoked))
-                .Select(one => $"It was told of somebody who has not done it: {one}."));
+            foreach (JobCaller one in job.Where(one => one.RunBy is not null))
+            {
+                if (Array.FindLast(runs, run => run.Name == one.RunBy && run.IsDone) is not { Work: var (_, end) } run)
+                {
+                    violations.Add($"It was told of somebody who has not done it: {one}.");
+                }
+                else if (end + run.Closed + late(end, one.Invoked) <= one.Invoked)
+                {
+                    violations.Add($"It was told of a run whose period was long over: {one}; {run}.");
+                }
+            }
         }
 
         violations.AddRange(callers.Where(one => one is { ExitCode: 0, IsDone: false, RunBy: null }).Select(one => $"It ended well, and nobody has done the job: {one}."));
