@@ -11,7 +11,7 @@
 # fault tests run for hours and nothing is cut off but a hanging test.
 #
 # With --faults only the fault suite runs, for N minutes (20 unless said otherwise) on each kind of store, with the choices of seed S (a new one unless given), and
-# prints its report. With --operations it ends once clients have made so many, if that is sooner. With --controls it then runs on services from which a guard was removed, and must find that.
+# prints its report. With --operations it ends once clients have made so many under faults, if that is sooner. With --controls it then runs on services from which a guard was removed, and must find that.
 #
 # With --deploy only the tests of what operators install run, and also those that other runs leave out: the image, Compose, a Kubernetes API server, the
 # Debian package, ten rolling updates. It needs root and micromamba. The update begins at the newest tag v*, or at the revision in LOCKSERVICE_PREVIOUS.

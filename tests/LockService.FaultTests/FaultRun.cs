@@ -94,7 +94,9 @@ internal sealed class FaultRun(FaultRunOptions options)
 
     private async Task StopWhenEnoughAsync(FaultCluster cluster, IReadOnlyList<IWorkload> workloads, CancellationTokenSource faults)
     {
-        while (!faults.IsCancellationRequested && KillsOf(cluster) < options.Kills && workloads.Sum(workload => workload.Operations) < options.Operations)
+        // On the embedded store clients make 200,000 operations before the first fault.
+        long before = workloads.Sum(workload => workload.Operations);
+        while (!faults.IsCancellationRequested && KillsOf(cluster) < options.Kills && workloads.Sum(workload => workload.Operations) - before < options.Operations)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(100), _clock, faults.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

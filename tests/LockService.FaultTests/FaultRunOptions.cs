@@ -26,7 +26,7 @@ internal sealed record FaultRunOptions
     /// <summary>How many instances are killed before faults end, if that is sooner. Default: any number.</summary>
     internal int Kills { get; init; } = int.MaxValue;
 
-    /// <summary>How many operations clients make before faults end, if that is sooner. Default: any number.</summary>
+    /// <summary>How many operations clients make while faults strike, if they do so in less time. Default: any number.</summary>
     internal long Operations { get; init; } = long.MaxValue;
 
     /// <summary>Which faults and operations there are; when exactly they meet depends on the machine.</summary>
