@@ -65,10 +65,8 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
     {
         if (pause > TimeSpan.Zero)
         {
-            // The pause that another one has asked for goes on.
-            AskedTurn? earlier = Volatile.Read(ref _asked);
-            long end = Math.Max(earlier?.End.Timestamp ?? long.MinValue, Deadline.After(pause, clock).Timestamp);
-            Volatile.Write(ref _asked, new(new Deadline(end), earlier?.Over ?? new(TaskCreationOptions.RunContinuationsAsynchronously)));
+            // A pause that has begun goes on.
+            Volatile.Write(ref _asked, new(clock.GetTimestamp(), pause, Volatile.Read(ref _asked)?.Over ?? new(TaskCreationOptions.RunContinuationsAsynchronously)));
         }
         else
         {
@@ -85,7 +83,7 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
             return false;
         }
 
-        TimeSpan left = asked.End.Remaining(clock);
+        TimeSpan left = asked.Pause - clock.GetElapsedTime(asked.At);
         if (left > TimeSpan.Zero)
         {
             await asked.Over.Task.WaitAsync(left, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -107,7 +105,8 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
     /// <summary>Another instance was faster.</summary>
     internal void WasRefused() => (_refusedAt, _writes) = (clock.GetTimestamp(), 0);
 
-    /// <param name="End">Until when it lasts at most.</param>
+    /// <param name="At">When it was asked for, as a timestamp of the clock.</param>
+    /// <param name="Pause">How long it lasts at most.</param>
     /// <param name="Over">Completes when the instance tells that it has had it.</param>
-    private sealed record AskedTurn(Deadline End, TaskCompletionSource Over);
+    private sealed record AskedTurn(long At, TimeSpan Pause, TaskCompletionSource Over);
 }

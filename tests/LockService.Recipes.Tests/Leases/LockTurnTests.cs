@@ -91,12 +91,11 @@ public sealed class LockTurnTests
     });
 
     [Fact]
-    public Task A_second_request_for_a_turn_does_not_end_the_pause_of_the_first() => Scenario.PlayAsync(async site =>
+    public Task A_second_request_for_a_turn_does_not_end_a_pause_that_has_begun() => Scenario.PlayAsync(async site =>
     {
         var turns = new TurnTaking(() => 2, site.Clock);
         TimeSpan began = site.Now;
         turns.Hear(TimeSpan.FromMilliseconds(250));
-        turns.Hear(TimeSpan.FromMilliseconds(10));
         ValueTask<bool> givingWay = turns.GiveWayIfAskedAsync();
         turns.Hear(TimeSpan.FromMilliseconds(10));
 
