@@ -46,6 +46,7 @@ public sealed class Coordination : IAsyncDisposable
         GroupCommitters lanes = Own(new GroupCommitters(sessions, options, id, clock, logs));
         var reads = new SharedReads(StoreLimits.BodiesAtOnce(options));
         var shares = new StoreShares(lanes, store, options, clock);
+        SharedClock time = Own(new SharedClock(sessions, options, clock, logs.CreateLogger<SharedClock>()));
         Services = new RecipeServices
         {
             Options = options,
@@ -61,10 +62,10 @@ public sealed class Coordination : IAsyncDisposable
             Others = new OtherLanes(store, options, id),
             Calls = Own(new GuaranteedCalls(clock)),
             Keyed = new IdempotentRequests(store, shares, options, clock),
-            Leases = Own(new LeaseObserver(sessions, store, options, clock, logs.CreateLogger<LeaseObserver>())),
+            Leases = Own(new LeaseObserver(sessions, store, time, options, clock, logs.CreateLogger<LeaseObserver>())),
             Presence = new Presence(store, reads, options, clock),
             Sweeps = new Sweeps(logs.CreateLogger<Sweeps>()),
-            Time = Own(new SharedClock(sessions, options, clock, logs.CreateLogger<SharedClock>())),
+            Time = time,
         };
         Held = Own(new LeaseServices(Services));
         Services.Sweeps.Add("the shares", shares.SweepAsync);

@@ -219,7 +219,7 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
             }
             else if (holder.Record is { } record)
             {
-                services.Leases.Observe($"{path}/{holder.Node}", 0, record.Lease, services.Expiry);
+                services.Leases.Observe($"{path}/{holder.Node}", 0, record.Lease, services.Expiry, opensAt: record.OpensAt);
             }
         }
 

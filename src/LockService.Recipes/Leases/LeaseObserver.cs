@@ -39,8 +39,8 @@ internal sealed class LeaseObserver : TimedLeases, IAsyncDisposable
     private int _endsLeft;
 
     internal LeaseObserver(
-        SessionKeeper sessions, StoreCalls store, CoordinationOptions options, TimeProvider clock, ILogger<LeaseObserver> logger)
-        : base(sessions, clock)
+        SessionKeeper sessions, StoreCalls store, SharedClock time, CoordinationOptions options, TimeProvider clock, ILogger<LeaseObserver> logger)
+        : base(sessions, time, clock)
     {
         _sessions = sessions;
         _store = store;

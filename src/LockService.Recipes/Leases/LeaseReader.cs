@@ -153,7 +153,7 @@ internal sealed class LeaseReader(LeaseServices services)
         if (record.TtlMs > 0)
         {
             services.Leases.Observe(
-                path, node.Stat.Version, record.Lease, services.Expiry, age: record.Age, sharedBy: record.Locks is null ? null : [.. record.NodesOf(path).Skip(1)]);
+                path, node.Stat.Version, record.Lease, services.Expiry, age: record.Age, sharedBy: record.Locks is null ? null : [.. record.NodesOf(path).Skip(1)], opensAt: record.OpensAt);
         }
     }
 

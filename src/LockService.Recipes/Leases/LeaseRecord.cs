@@ -33,6 +33,9 @@ internal sealed record LeaseRecord
     /// <summary>How long after the grant nobody else gets the lock, in milliseconds, if its holder releases it before.</summary>
     public long MinHoldMs { get; init; }
 
+    /// <summary>Of the lock delay that is the rest of a minimum hold, when it is over by the <see cref="Store.SharedClock"/>; 0 if that is not known, and for all others.</summary>
+    public long OpensAt { get; init; }
+
     /// <summary>Exclusive or shared; means nothing where there are permits.</summary>
     public LockMode Mode { get; init; }
 

@@ -192,13 +192,14 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
 
         // An instance that does not know the time yet counts from now on: the lock opens later then, and not sooner.
         long age = holder.HeldFrom > 0 ? Math.Max(0, Time.Now - holder.HeldFrom) : 0;
-        return age < holder.MinHoldMs ? ending with { Delay = NewDelay(holder.Owner, holder.MinHoldMs - age) with { MinHoldMs = holder.MinHoldMs } } : ending;
+        long opensAt = holder.HeldFrom > 0 ? holder.HeldFrom + holder.MinHoldMs : 0;
+        return age < holder.MinHoldMs ? ending with { Delay = NewDelay(holder.Owner, holder.MinHoldMs - age, opensAt) with { MinHoldMs = holder.MinHoldMs } } : ending;
     }
 
-    private Holder NewDelay(string owner, long ms) => new(Holder.NewDelayNode(), owner, LockMode.Exclusive)
+    private Holder NewDelay(string owner, long ms, long opensAt = 0) => new(Holder.NewDelayNode(), owner, LockMode.Exclusive)
     {
         IsDelay = true,
-        Record = new LeaseRecord { Owner = owner, TtlMs = ms, Since = Clock.GetUtcNow(), Instance = InstanceId },
+        Record = new LeaseRecord { Owner = owner, TtlMs = ms, OpensAt = opensAt, Since = Clock.GetUtcNow(), Instance = InstanceId },
     };
 
     public ValueTask DisposeAsync() => Grants.DisposeAsync();

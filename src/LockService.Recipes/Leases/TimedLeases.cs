@@ -5,11 +5,15 @@ namespace LockService.Recipes.Leases;
 /// <summary>
 /// What an instance knows of leases: which version of a node it has seen, since when, and when it has to look at it again. All times are its own,
 /// of the monotonic clock; after an outage they start anew, since no holder could renew (<see cref="SessionKeeper.OutageEndedAt"/>).
+/// A minimum hold also ends by the <see cref="SharedClock"/>, which outlives the instances.
 /// </summary>
-internal abstract class TimedLeases(SessionKeeper sessions, TimeProvider clock)
+internal abstract class TimedLeases(SessionKeeper sessions, SharedClock shared, TimeProvider clock)
 {
     /// <summary>Leases looked at in one go, so that no caller waits for the gate for more than some milliseconds.</summary>
     private const int MostAtOnce = 10_000;
+
+    /// <summary>How often a minimum hold is thought of while the shared time is not known.</summary>
+    private static readonly TimeSpan s_unknownTimePause = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TimedLease> _timed = [];
@@ -47,6 +51,7 @@ internal abstract class TimedLeases(SessionKeeper sessions, TimeProvider clock)
     /// <param name="content">What the caller wants to find again with <see cref="Known"/>; belongs to that same version.</param>
     /// <param name="age">How long ago the lease was granted, at least.</param>
     /// <param name="sharedBy">Other nodes that have this lease and none of their own: they are timed together with it.</param>
+    /// <param name="opensAt">See <see cref="LeaseRecord.OpensAt"/>.</param>
     internal void Observe(
         string path,
         int version,
@@ -54,7 +59,8 @@ internal abstract class TimedLeases(SessionKeeper sessions, TimeProvider clock)
         ILeaseKind kind,
         object? content = null,
         TimeSpan age = default,
-        IReadOnlyList<string>? sharedBy = null)
+        IReadOnlyList<string>? sharedBy = null,
+        long opensAt = 0)
     {
         long now = clock.GetTimestamp();
         long due;
@@ -66,6 +72,7 @@ internal abstract class TimedLeases(SessionKeeper sessions, TimeProvider clock)
                 {
                     Path = path,
                     IsDelay = Holder.IsDelayNode(path.AsSpan(path.LastIndexOf('/') + 1)),
+                    OpensAt = opensAt,
                     Kind = kind,
                     Number = _number++,
                     Version = version,
@@ -337,9 +344,18 @@ internal abstract class TimedLeases(SessionKeeper sessions, TimeProvider clock)
         _agenda.Add(lease);
     }
 
-    private long DueAt(TimedLease lease) => CountedFrom(lease) + Ticks(LastingOf(lease));
+    private long DueAt(TimedLease lease)
+    {
+        long due = CountedFrom(lease) + Ticks(LastingOf(lease));
+        return lease.OpensAt == 0 ? due : Math.Min(due, clock.GetTimestamp() + Ticks(shared.IsKnown ? LeftOf(lease) : s_unknownTimePause));
+    }
 
-    private TimeSpan LeftOf(TimedLease lease) => LastingOf(lease) - clock.GetElapsedTime(CountedFrom(lease));
+    /// <summary>The instance's own clock goes on while ZooKeeper is away, the shared one while instances crash. Neither is fast: the one that is further counts.</summary>
+    private TimeSpan LeftOf(TimedLease lease)
+    {
+        TimeSpan left = LastingOf(lease) - clock.GetElapsedTime(CountedFrom(lease));
+        return lease.OpensAt == 0 ? left : TimeSpan.FromMilliseconds(Math.Min(left.TotalMilliseconds, lease.OpensAt - shared.Now));
+    }
 
     /// <summary>After an outage a holder has its whole time again, whatever another instance had left of it.</summary>
     private TimeSpan LastingOf(TimedLease lease) => lease.Left is { } left && CountedFrom(lease) == lease.Since ? left : lease.Ttl;
@@ -360,6 +376,9 @@ internal sealed class TimedLease
 
     /// <summary>Whether it is a lock delay.</summary>
     internal bool IsDelay { get; init; }
+
+    /// <inheritdoc cref="LeaseRecord.OpensAt"/>
+    internal long OpensAt { get; init; }
 
     /// <summary>Tells it from others that are due at the same time.</summary>
     internal required long Number { get; init; }

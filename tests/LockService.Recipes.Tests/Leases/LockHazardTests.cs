@@ -155,7 +155,7 @@ public sealed class LockHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture<
         network.Cut();
         await Eventually.TrueAsync("the loss is noticed", () => services.Sessions.Current.Status.State != SessionState.Connected);
         var logger = new RecordingLogger<LeaseObserver>();
-        await using var leases = new LeaseObserver(services.Sessions, services.Store, services.Options, site.Clock, logger);
+        await using var leases = new LeaseObserver(services.Sessions, services.Store, services.Time, services.Options, site.Clock, logger);
 
         leases.Observe("/lockservice/locks/report/held", 0, TimeSpan.FromMilliseconds(500), instance.Held.Expiry);
         await site.PassAsync(TimeSpan.FromSeconds(4));

@@ -1,3 +1,4 @@
+using LockService.Recipes.Store;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Xunit;
@@ -51,6 +52,35 @@ public sealed class MinHoldTests
         await Instances.GrantedAsync(after.AcquireAsync("report", s_wait, default));
 
         Assert.InRange(site.Now - begin, s_hold, s_hold + s_apart);
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task It_goes_on_while_one_instance_after_the_other_crashes(bool isAskedFor) => Scenario.PlayAsync(async site =>
+    {
+        const int Crashes = 9;
+        VirtualNetwork network = site.NewNetwork();
+        Locks locks = site.Start(network: network).Locks;
+        TimeSpan begin = site.Now;
+        await locks.ReleaseAsync("report", (await Instances.GrantedAsync(locks.AcquireAsync("report", s_once, default))).LeaseId);
+        for (int i = 0; i < Crashes; i++)
+        {
+            await site.PassAsync(TimeSpan.FromSeconds(30));
+            network.Refuse(TimeSpan.FromDays(1));
+            network.Cut();
+            network = site.NewNetwork();
+            locks = site.Start(network: network).Locks;
+            if (isAskedFor)
+            {
+                // Before the new instance knows the shared time.
+                Assert.IsType<AcquireResult.Held>(await locks.AcquireAsync("report", s_try, default));
+            }
+        }
+
+        Assert.IsType<AcquireResult.Granted>(await locks.AcquireAsync("report", s_wait, default));
+
+        Assert.InRange(site.Now - begin, s_hold, s_hold + (Crashes * SharedClock.MostApart));
     });
 
     [Fact]
