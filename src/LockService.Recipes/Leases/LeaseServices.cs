@@ -192,7 +192,7 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
 
         // An instance that does not know the time yet counts from now on: the lock opens later then, and not sooner.
         long age = holder.HeldFrom > 0 ? Math.Max(0, Time.Now - holder.HeldFrom) : 0;
-        long opensAt = holder.HeldFrom > 0 ? holder.HeldFrom + holder.MinHoldMs : 0;
+        long opensAt = holder.HeldFrom > 0 ? holder.HeldFrom + holder.MinHoldMs : Time.IsKnown ? Time.Now + holder.MinHoldMs : 0;
         return age < holder.MinHoldMs ? ending with { Delay = NewDelay(holder.Owner, holder.MinHoldMs - age, opensAt) with { MinHoldMs = holder.MinHoldMs } } : ending;
     }
 

@@ -5,14 +5,14 @@ namespace LockService.Recipes.Leases;
 /// <summary>
 /// What an instance knows of leases: which version of a node it has seen, since when, and when it has to look at it again. All times are its own,
 /// of the monotonic clock; after an outage they start anew, since no holder could renew (<see cref="SessionKeeper.OutageEndedAt"/>).
-/// A minimum hold also ends by the <see cref="SharedClock"/>, which outlives the instances.
+/// What is left of a minimum hold is told by the <see cref="SharedClock"/>, which outlives the instances.
 /// </summary>
 internal abstract class TimedLeases(SessionKeeper sessions, SharedClock shared, TimeProvider clock)
 {
     /// <summary>Leases looked at in one go, so that no caller waits for the gate for more than some milliseconds.</summary>
     private const int MostAtOnce = 10_000;
 
-    /// <summary>How often a minimum hold is thought of while the shared time is not known.</summary>
+    /// <summary>How often the shared clock is asked about a minimum hold, as long as it does not know the time.</summary>
     private static readonly TimeSpan s_unknownTimePause = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -89,6 +89,7 @@ internal abstract class TimedLeases(SessionKeeper sessions, SharedClock shared, 
                 (lease.Version, lease.Ttl, lease.Since, lease.Content, lease.Left) = (version, ttl, now, content, null);
             }
 
+            AskSharedClock(lease);
             lease.SeenAt = now;
             lease.GrantedAt = Math.Min(lease.GrantedAt, now - Ticks(age));
             if (sharedBy is not null && lease.SharedBy.Count == 0)
@@ -270,6 +271,7 @@ internal abstract class TimedLeases(SessionKeeper sessions, SharedClock shared, 
         {
             for (int i = 0; i < MostAtOnce && due.Count < most && _agenda.Min is { } next && next.Due <= now; i++)
             {
+                AskSharedClock(next);
                 if (DueAt(next) is var later && later > now)
                 {
                     Enter(next, later);
@@ -344,18 +346,23 @@ internal abstract class TimedLeases(SessionKeeper sessions, SharedClock shared, 
         _agenda.Add(lease);
     }
 
+    /// <summary>Takes what is left of a minimum hold from the shared clock, once. From then on this instance's own counts, which goes on without ZooKeeper.</summary>
+    private void AskSharedClock(TimedLease lease)
+    {
+        if (lease.OpensAt > 0 && shared.IsKnown)
+        {
+            var left = TimeSpan.FromMilliseconds(Math.Min(LeftOf(lease).TotalMilliseconds, lease.OpensAt - shared.Now));
+            (lease.Left, lease.Since, lease.OpensAt) = (left, clock.GetTimestamp(), 0);
+        }
+    }
+
     private long DueAt(TimedLease lease)
     {
         long due = CountedFrom(lease) + Ticks(LastingOf(lease));
-        return lease.OpensAt == 0 ? due : Math.Min(due, clock.GetTimestamp() + Ticks(shared.IsKnown ? LeftOf(lease) : s_unknownTimePause));
+        return lease.OpensAt > 0 ? Math.Min(due, clock.GetTimestamp() + Ticks(s_unknownTimePause)) : due;
     }
 
-    /// <summary>The instance's own clock goes on while ZooKeeper is away, the shared one while instances crash. Neither is fast: the one that is further counts.</summary>
-    private TimeSpan LeftOf(TimedLease lease)
-    {
-        TimeSpan left = LastingOf(lease) - clock.GetElapsedTime(CountedFrom(lease));
-        return lease.OpensAt == 0 ? left : TimeSpan.FromMilliseconds(Math.Min(left.TotalMilliseconds, lease.OpensAt - shared.Now));
-    }
+    private TimeSpan LeftOf(TimedLease lease) => LastingOf(lease) - clock.GetElapsedTime(CountedFrom(lease));
 
     /// <summary>After an outage a holder has its whole time again, whatever another instance had left of it.</summary>
     private TimeSpan LastingOf(TimedLease lease) => lease.Left is { } left && CountedFrom(lease) == lease.Since ? left : lease.Ttl;
@@ -377,8 +384,8 @@ internal sealed class TimedLease
     /// <summary>Whether it is a lock delay.</summary>
     internal bool IsDelay { get; init; }
 
-    /// <inheritdoc cref="LeaseRecord.OpensAt"/>
-    internal long OpensAt { get; init; }
+    /// <summary><see cref="LeaseRecord.OpensAt"/> until that has become <see cref="Left"/>; then 0.</summary>
+    internal long OpensAt { get; set; }
 
     /// <summary>Tells it from others that are due at the same time.</summary>
     internal required long Number { get; init; }
@@ -406,7 +413,7 @@ internal sealed class TimedLease
     /// <summary>When the node was last read or written here, as a timestamp of the clock.</summary>
     internal long SeenAt { get; set; }
 
-    /// <summary>What another instance has left of it, counted from <see cref="Since"/>; null if it has its whole time.</summary>
+    /// <summary>What another instance, or the shared clock, has left of it, counted from <see cref="Since"/>; null if it has its whole time.</summary>
     internal TimeSpan? Left { get; set; }
 
     /// <summary>Whether its node is being looked at just now.</summary>

@@ -67,8 +67,7 @@ public sealed class MinHoldTests
         for (int i = 0; i < Crashes; i++)
         {
             await site.PassAsync(TimeSpan.FromSeconds(30));
-            network.Refuse(TimeSpan.FromDays(1));
-            network.Cut();
+            Crash(network);
             network = site.NewNetwork();
             locks = site.Start(network: network).Locks;
             if (isAskedFor)
@@ -102,6 +101,26 @@ public sealed class MinHoldTests
     });
 
     [Fact]
+    public Task It_goes_on_while_ZooKeeper_is_away_from_the_instance_that_has_taken_over_after_a_crash() => Scenario.PlayAsync(async site =>
+    {
+        (VirtualNetwork crashing, VirtualNetwork network) = (site.NewNetwork(), site.NewNetwork());
+        Locks before = site.Start(network: crashing).Locks;
+        TimeSpan begin = site.Now;
+        await before.ReleaseAsync("report", (await Instances.GrantedAsync(before.AcquireAsync("report", s_once, default))).LeaseId);
+        await site.PassAsync(TimeSpan.FromSeconds(110));
+        Crash(crashing);
+        Locks after = site.Start(network: network).Locks;
+        await site.PassAsync(TimeSpan.FromMinutes(1));
+
+        network.Refuse(TimeSpan.FromSeconds(100));
+        network.Cut();
+        await site.PassAsync(TimeSpan.FromSeconds(110));
+        Assert.IsType<AcquireResult.Granted>(await after.AcquireAsync("report", s_wait, default));
+
+        Assert.InRange(site.Now - begin, s_hold, s_hold + s_apart);
+    });
+
+    [Fact]
     public Task A_waiter_is_granted_a_minimum_hold_by_whoever_releases_the_lock() => Scenario.PlayAsync(async site =>
     {
         Locks releasing = site.Start().Locks;
@@ -119,12 +138,14 @@ public sealed class MinHoldTests
         Assert.InRange(site.Now - begin, s_hold, s_hold + s_apart);
     });
 
-    [Fact]
-    public Task It_begins_with_the_grant_although_the_instance_that_grants_it_was_cut_off_until_then() => Scenario.PlayAsync(async site =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task It_begins_with_the_grant_although_the_instance_that_grants_it_was_cut_off_until_then(bool allCrash) => Scenario.PlayAsync(async site =>
     {
-        VirtualNetwork network = site.NewNetwork();
+        (VirtualNetwork network, VirtualNetwork other) = (site.NewNetwork(), site.NewNetwork());
         Locks releasing = site.Start(network: network).Locks;
-        Locks waiting = site.Start().Locks;
+        Locks waiting = site.Start(network: other).Locks;
         LockGrant held = await Instances.GrantedAsync(releasing.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromHours(1) }, default));
         Task<AcquireResult> second = waiting.AcquireAsync("report", s_once with { Wait = TimeSpan.FromMinutes(10) }, default);
         await site.PassAsync(TimeSpan.FromSeconds(5));
@@ -146,6 +167,13 @@ public sealed class MinHoldTests
         TimeSpan begin = site.Now;
         await waiting.ReleaseAsync("report", (await Instances.GrantedAsync(second)).LeaseId);
         await site.PassAsync(s_hold - s_rest);
+        if (allCrash)
+        {
+            Crash(network);
+            Crash(other);
+            waiting = site.Start().Locks;
+        }
+
         await Instances.GrantedAsync(waiting.AcquireAsync("report", s_wait, default));
 
         Assert.InRange(site.Now - begin, s_hold - TimeSpan.FromSeconds(1), s_hold + s_apart);
@@ -234,4 +262,11 @@ public sealed class MinHoldTests
 
         Assert.Null(await site.Observer.ExistsAsync("/lockservice/clock"));
     });
+
+    /// <summary>The instance is never heard of again.</summary>
+    private static void Crash(VirtualNetwork network)
+    {
+        network.Refuse(TimeSpan.FromDays(1));
+        network.Cut();
+    }
 }
