@@ -50,6 +50,11 @@ internal sealed record Call(HttpMethod Method, string Path)
                 request.Content.Headers.TryAddWithoutValidation("Content-Type", ContentType);
             }
         }
+        else if (Method != HttpMethod.Get)
+        {
+            // HttpClient sends a request without content again when its connection ends, and tells only what became of the last copy.
+            request.Content = new ByteArrayContent([]);
+        }
 
         if (Key is not null)
         {

@@ -24,7 +24,11 @@ public sealed record ServiceCommand(HttpMethod Method, string Path, object? Body
 {
     internal HttpRequestMessage ToRequest(string? key)
     {
-        var request = new HttpRequestMessage(Method, new Uri(Path, UriKind.Relative)) { Content = Body is null ? null : JsonContent.Create(Body) };
+        // A change has content, if only an empty one: otherwise HttpClient would send it again, unasked, when its connection ends.
+        var request = new HttpRequestMessage(Method, new Uri(Path, UriKind.Relative))
+        {
+            Content = Body is not null ? JsonContent.Create(Body) : Method == HttpMethod.Get ? null : new ByteArrayContent([]),
+        };
         if (key is not null)
         {
             request.Headers.Add("Idempotency-Key", key);
