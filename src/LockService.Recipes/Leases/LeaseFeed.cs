@@ -124,7 +124,7 @@ internal sealed class LeaseFeed<TEvent>(LeaseServices services, LeaseResource re
     {
         if (record.TtlMs > 0)
         {
-            services.Leases.Observe(resource.Child(name), node.Stat.Version, record.Lease, services.Expiry, opensAt: record.OpensAt);
+            services.Leases.Observe(resource.Child(name), node.Stat.Version, record.Lease, services.Expiry);
         }
 
         return new Known(name, record)

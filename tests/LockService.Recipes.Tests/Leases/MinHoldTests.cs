@@ -120,6 +120,31 @@ public sealed class MinHoldTests
         Assert.InRange(site.Now - begin, s_hold, s_hold + s_apart);
     });
 
+    [Theory]
+    [InlineData("looks")]
+    [InlineData("releases")]
+    public Task An_instance_opens_it_in_time_although_it_does_not_know_the_shared_time_yet_when_it(string meets) => Scenario.PlayAsync(async site =>
+    {
+        VirtualNetwork crashing = site.NewNetwork();
+        Locks before = site.Start(network: crashing).Locks;
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        await Instances.GrantedAsync(before.AcquireAsync("starts-the-clock", s_once, default));
+        await site.PassAsync(TimeSpan.FromSeconds(1));
+        TimeSpan begin = site.Now;
+        LockGrant first = await Instances.GrantedAsync(before.AcquireAsync("report", s_once, default));
+        Assert.True(meets == "releases" || await before.ReleaseAsync("report", first.LeaseId));
+        await site.PassAsync(s_hold - s_rest);
+        Crash(crashing);
+
+        await using Coordination after = site.StartWithoutUpkeep();
+        Assert.True(meets != "releases" || await after.Locks.ReleaseAsync("report", first.LeaseId));
+        Assert.NotNull((await after.Locks.GetAsync("report", default)).Closed);
+        after.Services.Time.Start(() => true);
+        await Instances.GrantedAsync(after.Locks.AcquireAsync("report", s_wait, default));
+
+        Assert.InRange(site.Now - begin, s_hold, s_hold + s_apart);
+    });
+
     [Fact]
     public Task A_waiter_is_granted_a_minimum_hold_by_whoever_releases_the_lock() => Scenario.PlayAsync(async site =>
     {
