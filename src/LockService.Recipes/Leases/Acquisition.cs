@@ -377,13 +377,7 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
     private void Observe(WaitingCaller.Granted lease)
     {
         string path = request.Lease.Path;
-        services.Leases.Observe(
-            path,
-            0,
-            lease.Held.Record.Lease,
-            services.Expiry,
-            lease.Held,
-            services.Clock.GetElapsedTime(lease.SentAt),
-            [.. lease.Held.Record.NodesOf(path).Skip(1)]);
+        // Its age counts from now on: SentAt tells how old it is at most, and may be as early as the caller's arrival.
+        services.Leases.Observe(path, 0, lease.Held.Record.Lease, services.Expiry, lease.Held, sharedBy: [.. lease.Held.Record.NodesOf(path).Skip(1)]);
     }
 }

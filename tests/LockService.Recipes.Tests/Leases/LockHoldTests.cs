@@ -31,6 +31,21 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Theory]
+    [InlineData(2)]
+    [InlineData(10)]
+    public Task The_time_for_which_a_caller_has_waited_at_another_instance_is_not_time_that_it_has_held(int seconds) => Scenario.PlayAsync(async site =>
+    {
+        (Locks locks, Locks other) = (site.Start().Locks, site.StartWithoutUpkeep().Locks);
+        LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(1) }, default));
+        Task<AcquireResult> waiting = other.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromHours(1), Wait = TimeSpan.FromMinutes(1) }, default);
+        await site.PassAsync(TimeSpan.FromSeconds(seconds));
+
+        await locks.ReleaseAsync("report", first.LeaseId);
+
+        Assert.InRange((await Instances.GrantedAsync(waiting)).Ttl, s_limited.MaxHold!.Value - s_moment, s_limited.MaxHold.Value);
+    });
+
+    [Theory]
     [InlineData(1)]
     [InlineData(2)]
     public Task A_lease_that_is_renewed_all_the_time_ends_when_it_has_been_held_as_long_as_it_may(int instances) => Scenario.PlayAsync(async site =>
