@@ -23,7 +23,7 @@ internal sealed class FaultRun(FaultRunOptions options)
     /// <exception cref="Exception">The suite itself failed; what the service does wrong is in the report.</exception>
     internal async Task<FaultReport> RunAsync()
     {
-        await using FaultCluster cluster = await (options.IsEmbedded ? FaultCluster.StartEmbeddedAsync(options.Assembly) : FaultCluster.StartAsync(options.Assembly));
+        await using FaultCluster cluster = await (options.IsEmbedded ? FaultCluster.StartEmbeddedAsync(options.Assembly) : FaultCluster.StartAsync(options.Assembly, beginsCalm: true));
         IReadOnlyList<IWorkload> workloads = options.Workloads(cluster, options.Seed, _start);
         var pulse = new Pulse(cluster, _clock, _start);
         var store = new StorePulse(cluster, _clock, _start);

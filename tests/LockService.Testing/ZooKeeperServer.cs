@@ -31,13 +31,12 @@ public sealed class ZooKeeperServer : TestServer
         """;
 
     private readonly string _directory;
-    private readonly ZooKeeperServerOptions _options;
     private Process? _watchdog;
     private int _processId;
 
     internal ZooKeeperServer(ZooKeeperServerOptions options, int port)
     {
-        _options = options;
+        Options = options;
         _directory = Directory.CreateTempSubdirectory("lockservice-zookeeper-").FullName;
         Port = port;
         SecurePort = FreePort.Next();
@@ -63,6 +62,9 @@ public sealed class ZooKeeperServer : TestServer
 
     /// <summary>Variables of the process's environment from its next start on, such as <c>LD_PRELOAD=...</c>. Default: none beyond the test's own.</summary>
     public IReadOnlyList<string> Environment { get; set; } = [];
+
+    /// <summary>How it is run. Of a change only what concerns the JVM counts, from its next start on.</summary>
+    public ZooKeeperServerOptions Options { get; set; }
 
     /// <summary>The server's own process id, of its last start.</summary>
     public int ProcessId => _processId;
@@ -118,7 +120,7 @@ public sealed class ZooKeeperServer : TestServer
     public async Task LaunchAsync()
     {
         string config = Path.Combine(_directory, "zoo.cfg");
-        ZooKeeperServerOptions options = await _options.WithSecurityAsync(_directory, SecurePort);
+        ZooKeeperServerOptions options = await Options.WithSecurityAsync(_directory, SecurePort);
         if (!File.Exists(config))
         {
             // Once only: an ensemble that can be changed while it runs keeps its own changes there.

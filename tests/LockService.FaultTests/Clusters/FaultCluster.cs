@@ -12,8 +12,8 @@ internal sealed class FaultCluster : IAsyncDisposable
     internal const int Size = 3;
 
     /// <summary>
-    /// So many transactions before the low half of the zxid is used up, and the leader must be elected anew: more than there are between two faults
-    /// that end an epoch, so that this happens when a nemesis wants it.
+    /// So many transactions before the low half of the zxid is used up, and the leader must be elected anew: few enough for a nemesis to bring that
+    /// about. The clients of a run need less than a minute for them.
     /// </summary>
     private const long BeforeRollOver = 30_000;
 
@@ -58,7 +58,8 @@ internal sealed class FaultCluster : IAsyncDisposable
 
     /// <summary>Starts everything and waits until it is ready.</summary>
     /// <param name="assembly">The service's assembly.</param>
-    internal static async Task<FaultCluster> StartAsync(string assembly)
+    /// <param name="beginsCalm">Whether no zxid rolls over before servers were started again. Default: one may.</param>
+    internal static async Task<FaultCluster> StartAsync(string assembly, bool beginsCalm = false)
     {
         var between = new Dictionary<(int, int), List<Link>>();
         int Route(int from, int to, int port)
@@ -77,7 +78,6 @@ internal sealed class FaultCluster : IAsyncDisposable
             Config = new Dictionary<string, string> { ["snapCount"] = "10000000" },
             SystemProperties = new Dictionary<string, string>
             {
-                ["zookeeper.testingonly.initialZxid"] = $"{(1L << 32) - BeforeRollOver}",
                 // Fsync must happen to be slow or to fail.
                 ["zookeeper.forceSync"] = "yes",
                 ["znode.container.checkIntervalMs"] = "5000",
@@ -85,10 +85,21 @@ internal sealed class FaultCluster : IAsyncDisposable
                 ["zookeeper.snapshot.trust.empty"] = "true",
             },
         };
-        return await StartAsync(new FaultCluster(await ZooKeeperEnsemble.StartNewAsync(options, Route), between, assembly));
+        ZooKeeperEnsemble ensemble = await ZooKeeperEnsemble.StartNewAsync(beginsCalm ? options : NearRollOver(options), Route);
+        foreach (ZooKeeperServer server in ensemble.Servers)
+        {
+            server.Options = NearRollOver(server.Options);
+        }
+
+        return await StartAsync(new FaultCluster(ensemble, between, assembly));
+
+        static ZooKeeperServerOptions NearRollOver(ZooKeeperServerOptions options) => options with
+        {
+            SystemProperties = new Dictionary<string, string>(options.SystemProperties) { ["zookeeper.testingonly.initialZxid"] = $"{(1L << 32) - BeforeRollOver}" },
+        };
     }
 
-    /// <inheritdoc cref="StartAsync(string)"/>
+    /// <summary>The same with the embedded store.</summary>
     internal static Task<FaultCluster> StartEmbeddedAsync(string assembly) => StartAsync(new FaultCluster(assembly));
 
     private static async Task<FaultCluster> StartAsync(FaultCluster cluster)

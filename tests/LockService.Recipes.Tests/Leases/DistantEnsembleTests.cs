@@ -25,7 +25,7 @@ public sealed class DistantEnsembleTests
             }
         }));
 
-        Assert.InRange(passed, 5_000, int.MaxValue);
+        Assert.InRange(passed, 20_000, int.MaxValue);
     });
 
     [Fact]
@@ -45,6 +45,46 @@ public sealed class DistantEnsembleTests
             }
         }));
 
-        Assert.InRange(changes, 25_000, int.MaxValue);
+        Assert.InRange(changes, 35_000, int.MaxValue);
+    });
+
+    [Fact]
+    public Task A_lease_ends_in_time_while_instances_collide_at_its_lock_and_at_many_counters() => Scenario.PlayAsync(async site =>
+    {
+        const int counters = 8;
+        var ttl = TimeSpan.FromSeconds(1);
+        TimeSpan end = TimeSpan.FromSeconds(40);
+        Coordination[] instances = site.StartDistant(3, latencyMs: 10);
+        var granted = new List<TimeSpan>();
+
+        async Task CountAsync(int caller)
+        {
+            while (site.Now < end)
+            {
+                await instances[caller % 3].Counters.IncrementAsync($"counter-{caller / 3}", new IncrementOptions(), default);
+            }
+        }
+
+        // Nobody releases the lock. Who waits for a moment only keeps its queue changing.
+        async Task AcquireAsync(int caller, TimeSpan wait)
+        {
+            while (site.Now < end)
+            {
+                if (await instances[caller % 3].Locks.AcquireAsync("lock", new AcquireOptions { Owner = $"caller-{caller}", Ttl = ttl, Wait = wait }, default) is AcquireResult.Granted)
+                {
+                    granted.Add(site.Now);
+                }
+            }
+        }
+
+        await Task.WhenAll(
+        [
+            .. Enumerable.Range(0, 3 * counters).Select(CountAsync),
+            .. Enumerable.Range(0, 6).Select(caller => AcquireAsync(caller, caller < 3 ? TimeSpan.FromMinutes(1) : TimeSpan.FromMilliseconds(300))),
+        ]);
+
+        double[] lateMs = [.. granted.Zip(granted.Skip(1), (one, next) => (next - one - ttl).TotalMilliseconds)];
+        Assert.InRange(lateMs.Length, 20, int.MaxValue);
+        Assert.All(lateMs, late => Assert.InRange(late, 0, 250));
     });
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Reflection;
 using LockService.Recipes.Store;
 using LockService.Recipes.Store.Commit;
 using LockService.Testing;
@@ -24,18 +25,78 @@ public sealed class GroupCommitterLoadTests(ZooKeeperFixture zookeeper) : IClass
         }
 
         int before = Multis(instance);
+        instance.Proxy.Stall(ProxyDirections.ToClient);
         Task<CommitResult>[] colliding = [.. Enumerable.Range(0, 10).Select(_ => instance.CommitAsync(Collision()))];
         Task<CommitResult>[] others = [.. Enumerable.Range(0, 10).Select(i => instance.CommitAsync(Creation($"/{i}")))];
+        instance.Proxy.Resume();
         CommitResult[] results = await Task.WhenAll(others);
         await Task.WhenAll(colliding);
 
         Assert.All(results, result => Assert.True(result.Committed));
         string[] markers = [.. (await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names.Order()];
-        Assert.Equal(2, markers.Length);
+        Assert.Equal(1 + colliding.Length, markers.Length);
         // What the common lane changed: the first creation, and at most two batches of the others; refusals change no marker.
         Assert.InRange((await instance.Direct.ExistsAsync($"/lockservice/commit/{markers[0]}"))!.Value.Version, 2, 3);
-        // Two of the colliding ones, of which the second tells that the others cannot be committed, too.
-        Assert.InRange(Multis(instance) - before, 3, 5);
+        // Each of the colliding ones had a lane of its own, and nothing was sent twice.
+        Assert.InRange(Multis(instance) - before, 11, 12);
+    }
+
+    [Fact]
+    public async Task Large_units_of_contended_resources_are_refused_only_when_no_lane_has_room()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(Creation("/hot"));
+        for (int i = 0; i < 3; i++)
+        {
+            await instance.CommitAsync(Collision());
+        }
+
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        byte[] body = new byte[500_000];
+        using var leaving = new CancellationTokenSource();
+        Task<CommitResult>[] waiting =
+        [
+            .. Enumerable.Range(0, 32 * 20).Select(i => instance.Lanes.CommitAsync(
+                new AtomicWrite("/hot").SetData("/hot", i % 32 == 0 ? body : default, 17), s_unlimited, leaving.Token)),
+        ];
+
+        Assert.DoesNotContain(waiting, unit => unit.IsCompleted);
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
+        instance.Proxy.Resume();
+    }
+
+    [Fact]
+    public async Task Lanes_that_send_at_once_share_what_servers_may_remember_of_them()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await instance.CommitAsync(Creation("/warm"));
+        ZooKeeperClient client = instance.Sessions.Current;
+        var recent = new RecentTransactions(() => 1_000);
+        await recent.MakeRoomAsync(client, "/warm", 900, default);
+        int before = Multis(instance);
+
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        Task[] lanes = [.. Enumerable.Range(0, 4).Select(_ => recent.MakeRoomAsync(client, "/warm", 500, default))];
+        instance.Proxy.Resume();
+        await Task.WhenAll(lanes);
+
+        // There is room for two of them at a time.
+        Assert.Equal(2 * 500, Multis(instance) - before);
+    }
+
+    [Fact]
+    public void Times_of_sending_are_noted_however_many_transactions_there_were()
+    {
+        var times = new SendTimes();
+        for (long zxid = 1; zxid <= 1_000; zxid++)
+        {
+            times.Note(zxid, sentAt: 10 * zxid);
+        }
+
+        // Two billion of them take too long: what counts them must not grow.
+        Assert.InRange((int)typeof(SendTimes).GetField("_next", BindingFlags.NonPublic | BindingFlags.Instance)!.GetValue(times)!, 0, 63);
+        Assert.Equal(9_990, times.Before(999));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ namespace LockService.Recipes.Store.Commit;
 /// Operations that belong together: all of them happen, in order, or none does. They may share a transaction with other units, and each operation
 /// sees what earlier ones did. May be submitted again once it was answered.
 /// </summary>
-/// <param name="resource">What the unit is about, such as the path of a lock; units of one resource travel in one lane, in order.</param>
+/// <param name="resource">What the unit is about, such as the path of a lock; decides in which lanes it travels.</param>
 internal sealed class AtomicWrite(string resource)
 {
     /// <summary>Room for an operation's headers, ACL and the encoding's lengths.</summary>

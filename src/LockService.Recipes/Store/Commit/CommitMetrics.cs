@@ -11,7 +11,7 @@ internal sealed class CommitMetrics : IDisposable
 {
     internal const string MeterName = "LockService.Recipes";
 
-    /// <summary>Lanes come while others are being measured: those of further waiters, when they are needed.</summary>
+    /// <summary>Lanes may come while others are being measured.</summary>
     private readonly ConcurrentQueue<LaneMetrics> _lanes = new();
 
     internal CommitMetrics()
@@ -39,7 +39,7 @@ internal sealed class CommitMetrics : IDisposable
 
     public void Dispose() => Meter.Dispose();
 
-    /// <summary>Lanes of one name are one for operators: those of waiters are.</summary>
+    /// <summary>Lanes of one name are one for operators: the contended ones are.</summary>
     private IEnumerable<Measurement<long>> Sum(Func<LaneMetrics, long> count, params KeyValuePair<string, object?>[] tags) =>
         _lanes.GroupBy(lane => lane.Name).Select(same => new Measurement<long>(same.Sum(count), [new KeyValuePair<string, object?>("lane", same.Key), .. tags]));
 }

@@ -29,8 +29,6 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
 {
     private const int MaxBatchOperations = 200;
     private const int MaxBatchBytes = 512 * 1024;
-    private const int MaxWaitingUnits = 20_000;
-    private const long MaxWaitingBytes = 64 * 1024 * 1024;
 
     /// <summary>How finely deadlines are looked at.</summary>
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(50);
@@ -42,7 +40,7 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
     private readonly LaneMarker _marker;
-    private readonly UnitQueue _waiting = new(MaxWaitingUnits, MaxWaitingBytes);
+    private readonly UnitQueue _waiting;
     private readonly Channel<bool> _work = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly BackgroundLoop _loop = new();
     private readonly Alarm _deadlines;
@@ -53,13 +51,24 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
 
     /// <summary>Begins to carry units. No other lane of any instance may ever use the marker.</summary>
     internal GroupCommitter(
-        SessionKeeper sessions, string name, LaneMarker marker, RecentTransactions recent, CommitMetrics metrics, SendTimes times, TimeProvider clock, ILogger<GroupCommitter> logger)
+        SessionKeeper sessions,
+        string name,
+        LaneMarker marker,
+        UnitQueue waiting,
+        RecentTransactions recent,
+        CommitMetrics metrics,
+        SendTimes times,
+        TimeProvider clock,
+        ILogger<GroupCommitter> logger)
     {
-        (_sessions, _marker, _recent, _times, _clock, _logger) = (sessions, marker, recent, times, clock, logger);
+        (_sessions, _marker, _waiting, _recent, _times, _clock, _logger) = (sessions, marker, waiting, recent, times, clock, logger);
         _metrics = metrics.For(name, _waiting);
         _deadlines = new Alarm(clock, s_tick, Expire);
         _loop.RunAlways(s_tick, clock, CarryWaitingAsync, reason => Log.Retried(_logger, reason));
     }
+
+    /// <summary>How much it has to do, to be compared with that of other lanes: how full its queue is, and whether a batch is under way.</summary>
+    internal (double Waiting, bool IsBusy) Load => (_waiting.Fullness, _underWay is not null);
 
     /// <summary>Submits a unit and waits for its outcome.</summary>
     /// <returns>Committed, or refused with the error of one of its operations.</returns>

@@ -4,14 +4,24 @@ using Microsoft.Extensions.Logging;
 namespace LockService.Recipes.Store.Commit;
 
 /// <summary>
-/// The lanes of an instance. One carries the units of all resources. Another one is for resources that other clients change at the same time, so that their
-/// refusals delay no other resource. A resource may move from one lane to the other at any time, since each unit is settled by the lane that carries it.
+/// The lanes of an instance. One carries the units of all resources. The others are for resources that other clients change at the same time, so that their
+/// refusals delay no other resource: such a unit takes the lane that has least to do, and travels alone as long as one is idle. Each unit is settled by the
+/// lane that carries it, so that a resource may move from one to another at any time.
 /// </summary>
 internal sealed class GroupCommitters : IAsyncDisposable
 {
+    /// <summary>
+    /// In a single lane each refusal costs all units of the batch, and all behind it, a round trip. Meanwhile they grow stale, and are refused in turn.
+    /// A lane makes its marker when it is first used.
+    /// </summary>
+    private const int ContendedLanes = 32;
+
+    private const int MaxWaitingUnits = 20_000;
+    private const long MaxWaitingBytes = 64 * 1024 * 1024;
+
     private readonly CommitMetrics _metrics = new();
     private readonly GroupCommitter _common;
-    private readonly GroupCommitter _contended;
+    private readonly GroupCommitter[] _contended;
     private readonly ContendedResources _collisions;
     private readonly CoordinationOptions _options;
     private readonly TimeProvider _clock;
@@ -22,19 +32,27 @@ internal sealed class GroupCommitters : IAsyncDisposable
         _clock = clock;
         Budget = new StoreBudget(new StoreCalls(sessions, options, clock), options, clock, logs.CreateLogger<StoreUsage>());
         _collisions = new ContendedResources(clock);
-        _common = NewLane("common", "0");
-        _contended = NewLane("contended", "1");
+        _common = NewLanes("common", first: 0, count: 1)[0];
+        _contended = NewLanes("contended", first: 1, ContendedLanes);
 
-        // No two lanes of any instances may ever have the same marker.
-        GroupCommitter NewLane(string name, string suffix) => new(
-            sessions,
-            name,
-            new LaneMarker($"{PathOf(options.Root)}/{instanceId}-{suffix}", options.MarkerVersions),
-            new RecentTransactions(() => Budget.RecentBytes),
-            _metrics,
-            SendTimes,
-            clock,
-            logs.CreateLogger<GroupCommitter>());
+        // Lanes of one name share their limits. No two lanes of any instances may ever have the same marker.
+        GroupCommitter[] NewLanes(string name, int first, int count)
+        {
+            var recent = new RecentTransactions(() => Budget.RecentBytes);
+            return
+            [
+                .. Enumerable.Range(first, count).Select(number => new GroupCommitter(
+                    sessions,
+                    name,
+                    new LaneMarker($"{PathOf(options.Root)}/{instanceId}-{number}", options.MarkerVersions),
+                    new UnitQueue(MaxWaitingUnits / count, MaxWaitingBytes / count),
+                    recent,
+                    _metrics,
+                    SendTimes,
+                    clock,
+                    logs.CreateLogger<GroupCommitter>())),
+            ];
+        }
     }
 
     /// <summary>The node above the markers of all lanes.</summary>
@@ -59,7 +77,7 @@ internal sealed class GroupCommitters : IAsyncDisposable
         long admitted = await Budget.AdmitAsync(unit, cancellation).ConfigureAwait(false);
         try
         {
-            GroupCommitter lane = _collisions.Contains(unit.Resource) ? _contended : _common;
+            GroupCommitter lane = _collisions.Contains(unit.Resource) ? _contended.MinBy(static one => one.Load)! : _common;
             CommitResult result = await lane.CommitAsync(unit, deadline, cancellation).ConfigureAwait(false);
             if (result.Error is ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NoNode or ErrorCode.NotEmpty)
             {
@@ -81,7 +99,7 @@ internal sealed class GroupCommitters : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // Together: without ZooKeeper each takes a while to give up.
-        await Task.WhenAll(_common.DisposeAsync().AsTask(), _contended.DisposeAsync().AsTask()).ConfigureAwait(false);
+        await Task.WhenAll(_contended.Append(_common).Select(lane => lane.DisposeAsync().AsTask())).ConfigureAwait(false);
         _metrics.Dispose();
     }
 }

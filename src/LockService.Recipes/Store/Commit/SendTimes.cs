@@ -19,7 +19,8 @@ internal sealed class SendTimes
     {
         lock (_gate)
         {
-            _latest[_next++ % Remembered] = (zxid, sentAt);
+            _latest[_next] = (zxid, sentAt);
+            _next = (_next + 1) % Remembered;
         }
     }
 

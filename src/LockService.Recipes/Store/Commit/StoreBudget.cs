@@ -37,7 +37,7 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
     /// <summary>How many other instances there are; one as long as that is not known.</summary>
     internal int OtherInstances => _instances is { } instances ? Math.Max(0, instances() - 1) : 1;
 
-    /// <summary>Bytes that the last transactions of a lane may have.</summary>
+    /// <summary>Bytes that the last transactions of the lanes of one name may have.</summary>
     internal long RecentBytes => _instances is { } instances ? _limits.Recent(instances()) : long.MaxValue;
 
     /// <summary>Bytes that everything stored takes, about, and may take; null before the first reading.</summary>

@@ -58,7 +58,7 @@ internal sealed class StoreLimits(CoordinationOptions options)
     internal int Names => (int)Math.Min(int.MaxValue, Memory * (_options.InProcess is null ? 1 : 2) / 25 / NameBytes);
 
     /// <summary>
-    /// Bytes that the last transactions of one lane may have, of <paramref name="instances"/>. See <see cref="RecentTransactions"/>. The embedded store does not
+    /// Bytes that the last transactions of the lanes of one name may have, of <paramref name="instances"/>. See <see cref="RecentTransactions"/>. The embedded store does not
     /// keep them.
     /// </summary>
     internal long Recent(int instances) => _options.InProcess is null ? Memory / 25 / instances : long.MaxValue;

@@ -36,6 +36,18 @@ internal sealed class UnitQueue(int maxUnits, long maxBytes)
         }
     }
 
+    /// <summary>How near it is to one of its limits, from 0 to 1.</summary>
+    internal double Fullness
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return Math.Max((double)_waiting.Count / maxUnits, (double)_bytes / maxBytes);
+            }
+        }
+    }
+
     /// <summary>Takes the oldest units, as many as fit, and at least one if any waits.</summary>
     internal List<PendingUnit> Take(int operations, int bytes)
     {
