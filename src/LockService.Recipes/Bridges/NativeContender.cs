@@ -52,6 +52,9 @@ internal sealed record NativeContender(string Name, LockMode Mode, int Sequence)
         return new NativeContender(name, isShared ? LockMode.Shared : LockMode.Exclusive, sequence);
     }
 
+    /// <summary>Whether its directory has run out of numbers, or soon will: ZooKeeper then gives one number several times, or negative ones.</summary>
+    internal bool IsNearOverflow => Sequence is < 0 or > int.MaxValue - (1 << 24);
+
     /// <summary>Whether this contender must wait while the other one is there.</summary>
     internal bool IsBlockedBy(NativeContender other) => other.Sequence < Sequence && (Mode == LockMode.Exclusive || other.Mode == LockMode.Exclusive);
 }

@@ -51,13 +51,15 @@ internal sealed class NativeLock(RecipeServices services, Bridge bridge, string 
     }
 
     /// <summary>Finds whom a lease's contender has to wait for: the last one of those that block it. Null if it holds the lock.</summary>
-    /// <exception cref="StoreUnavailableException">It is not there any more, or ZooKeeper was away.</exception>
+    /// <exception cref="StoreUnavailableException">It is not there any more, the numbers tell no order, or ZooKeeper was away.</exception>
     internal async Task<NativeContender?> FindBlockerAsync(string contender)
     {
         NativeContender[] all = await ListAsync(CancellationToken.None).ConfigureAwait(false);
         NativeContender own = Array.Find(all, one => one.Name.StartsWith(contender, StringComparison.Ordinal))
             ?? throw new StoreUnavailableException("The place in a queue was lost.");
-        return Array.FindLast(all, own.IsBlockedBy);
+        return Array.Exists(all, one => one.IsNearOverflow)
+            ? throw new StoreUnavailableException($"ZooKeeper runs out of sequence numbers in {_path}. They begin anew when that node is removed.")
+            : Array.FindLast(all, own.IsBlockedBy);
     }
 
     /// <summary>Waits until a contender has gone, or the time is over.</summary>

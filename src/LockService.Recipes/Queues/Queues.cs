@@ -324,11 +324,11 @@ public sealed class Queues
     private LeaseCalls Calls(LocalQueue queue) => new(queue.Known, _services, _moves);
 
     /// <summary>This instance has made messages ready again: callers of this instance may wait for them.</summary>
-    private void HearOfReturned(QueueTree tree, IReadOnlyList<ReadyMessage> messages, IReadOnlyList<MessageName> done)
+    private void HearOfReturned(QueueTree tree, IReadOnlyList<ReadyMessage> messages, IReadOnlyList<MessageName> done, long zxid)
     {
         if (_queues.TryGetValue(tree.Name, out LocalQueue? queue))
         {
-            queue.DequeueLoop.Returned(tree.Life, messages, done);
+            queue.DequeueLoop.Returned(tree.Life, messages, done, zxid);
         }
     }
 

@@ -31,6 +31,22 @@ public sealed class BridgeTests
     });
 
     [Theory]
+    [InlineData("2147483647")]
+    [InlineData("-2147483648")]
+    public Task A2_nothing_is_granted_beside_a_native_client_once_sequence_numbers_run_out(string number) => Scenario.PlayAsync(async site =>
+    {
+        Locks locks = site.Start(Bridged).Locks;
+        string first = await EnterAsync(site, "report");
+        string holder = first[..^10] + number;
+        await site.Observer.CreateAsync(holder);
+        await site.Observer.DeleteAsync(first);
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => locks.AcquireAsync("report", s_try, default));
+
+        await Eventually.TrueAsync("only the native client is left", async () => (await ContendersAsync(site, "report")).SequenceEqual([holder]));
+    });
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public Task Who_gives_up_hears_of_the_native_holder_and_blocks_nobody(bool hasLeft) => Scenario.PlayAsync(async site =>

@@ -4,9 +4,11 @@ using LockService.Recipes.Queueing;
 using LockService.Recipes.Queueing.Backlog;
 using LockService.Recipes.Queueing.Deliveries;
 using LockService.Recipes.Store;
+using LockService.Recipes.Store.Commit;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using LockService.ZooKeeper;
 using Xunit;
 
 namespace LockService.Recipes.Tests;
@@ -94,7 +96,7 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
 
         var leased = new SeenDelivery(delivery.Message, 0, new DeliveryRecord { DeliveryCount = 1 });
         var nacked = new DeliveryMove(leased, new DeliveryRecord { State = DeliveryState.Returned, DeliveryCount = 1 });
-        new DeliveryMoves(instance.Queueing, (_, _, _) => { }).TakeIn(tree, [nacked]);
+        new DeliveryMoves(instance.Queueing, (_, _, _, _) => { }).TakeIn(tree, [nacked], new CommitResult(ErrorCode.Ok, -1, 1));
 
         Assert.Equal(3, Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(10), s_lease, s_never)).DeliveryCount);
     });

@@ -30,12 +30,16 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
     private readonly long[] _next = new long[MessageName.Priorities];
     private readonly GroupTurns _groups = new();
     private List<Action> _news = [];
+    private long _newsBytes;
     private bool _listening;
     private bool _missed;
 
     /// <summary>How often this instance has returned messages since <see cref="_returnsSeen"/> was read.</summary>
     private int _returnsHere;
     private int? _returnsSeen;
+
+    /// <summary>The transaction of the last return that <see cref="_returnsSeen"/> counts.</summary>
+    private long _returnsZxid;
     private ZooKeeperClient? _client;
     private int _bodyBytes;
 
@@ -44,13 +48,14 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
 
     /// <summary>This instance has enqueued messages, in one unit.</summary>
     internal void Enqueued(string life, IReadOnlyList<EnqueuedMessage> messages, long committedAtMs) =>
-        Hear(() => TakeIn(life, messages, committedAtMs), returns: 0);
+        Hear(() => TakeIn(life, messages, committedAtMs), bytes: messages.Sum(message => message.Body.Length));
 
     /// <summary>This instance has made messages ready again, or the next ones of their groups, in one unit.</summary>
     /// <param name="life">The queue's.</param>
     /// <param name="messages">The messages.</param>
     /// <param name="done">Those for which their groups wait no more.</param>
-    internal void Returned(string life, IReadOnlyList<ReadyMessage> messages, IReadOnlyList<MessageName> done) => Hear(
+    /// <param name="zxid">The transaction.</param>
+    internal void Returned(string life, IReadOnlyList<ReadyMessage> messages, IReadOnlyList<MessageName> done, long zxid) => Hear(
         () =>
         {
             if (Tail?.Tree.Life == life)
@@ -59,7 +64,7 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
                 messages.Where(message => message.LeadsGroup || message.Name.Number < _bound[message.Name.Priority]).ToList().ForEach(Add);
             }
         },
-        returns: 1);
+        returnedIn: zxid);
 
     /// <summary>The tail and the count of returns were read behind a watch.</summary>
     internal void Seen(ZooKeeperClient client, KnownTail tail, int returns) => Hear(
@@ -75,8 +80,7 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
             {
                 Foresee(tail.Record);
             }
-        },
-        returns: 0);
+        });
 
     /// <summary>Forgets everything: it cannot be relied on any more.</summary>
     internal void Reset() => Reset(null, null);
@@ -160,7 +164,7 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
                 queue.Learn(tail);
                 if (!Knows(client, tail) || returns.Stat.Version != unchecked(_returnsSeen!.Value + here))
                 {
-                    Reset(client, returns.Stat.Version);
+                    Reset(client, returns.Stat);
                 }
 
                 Tail = tail;
@@ -277,15 +281,21 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
         }
     }
 
-    private void Hear(Action news, int returns)
+    private void Hear(Action news, int bytes = 0, long returnedIn = 0)
     {
         lock (_gate)
         {
             if (_listening)
             {
-                _returnsHere += returns;
-                _missed |= _news.Count >= MaxNews;
-                if (!_missed)
+                // A return that was read before it is heard of would count twice, and hide one of another instance.
+                _returnsHere += returnedIn > _returnsZxid ? 1 : 0;
+                _newsBytes += bytes;
+                _missed |= _news.Count >= MaxNews || _newsBytes > MaxBodyBytes;
+                if (_missed)
+                {
+                    _news.Clear();
+                }
+                else
                 {
                     _news.Add(news);
                 }
@@ -299,7 +309,7 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
         bool missed;
         lock (_gate)
         {
-            (news, _news) = (_news, []);
+            (news, _news, _newsBytes) = (_news, [], 0);
             (missed, _missed) = (_missed, false);
         }
 
@@ -312,17 +322,17 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
         news.ForEach(take => take());
     }
 
-    private void Reset(ZooKeeperClient? client, int? returns)
+    private void Reset(ZooKeeperClient? client, Stat? returns)
     {
         Array.ForEach(_ready, ready => ready.Clear());
         Array.Clear(_bound);
         Array.Clear(_next);
         _groups.Clear();
         _bodyBytes = 0;
-        (_client, _returnsSeen, Tail) = (client, returns, null);
+        (_client, _returnsSeen, Tail) = (client, returns?.Version, null);
         lock (_gate)
         {
-            _returnsHere = 0;
+            (_returnsHere, _returnsZxid) = (0, returns?.ModifiedZxid ?? 0);
         }
     }
 }

@@ -57,5 +57,5 @@ internal sealed class AckPart(
         return Task.CompletedTask;
     }
 
-    internal override void Conclude(CommitResult written) => moves.TakeIn(_found!.Value.Tree, _moves);
+    internal override void Conclude(CommitResult written) => moves.TakeIn(_found!.Value.Tree, _moves, written);
 }

@@ -12,9 +12,9 @@ namespace LockService.Recipes.Queueing.Deliveries;
 /// </summary>
 /// <param name="services">What the steps share.</param>
 /// <param name="returned">
-/// Is told, once for each unit, of messages that this instance has made ready again, and of those for which their groups wait no more.
+/// Is told, once for each unit, of messages that this instance has made ready again, of those for which their groups wait no more, and of the transaction.
 /// </param>
-internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IReadOnlyList<ReadyMessage>, IReadOnlyList<MessageName>> returned) : ILeaseKind
+internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IReadOnlyList<ReadyMessage>, IReadOnlyList<MessageName>, long> returned) : ILeaseKind
 {
     /// <summary>Between a look at the version that is timed and what follows from it, no other one may come.</summary>
     private readonly Lock _timing = new();
@@ -79,7 +79,7 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
             cancellation).ConfigureAwait(false);
         if (result.Committed)
         {
-            TakeIn(tree, moves);
+            TakeIn(tree, moves, result);
         }
 
         return result;
@@ -169,7 +169,7 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
     }
 
     /// <summary>The moves were made: times what is to be timed, and tells of messages that are ready again.</summary>
-    internal void TakeIn(QueueTree tree, IReadOnlyList<DeliveryMove> moves)
+    internal void TakeIn(QueueTree tree, IReadOnlyList<DeliveryMove> moves, CommitResult written)
     {
         foreach (DeliveryMove move in moves)
         {
@@ -191,7 +191,7 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
         if (moves.Any(move => move.MakesReady))
         {
             ReadyMessage[] ready = [.. moves.Where(move => move.To is { State: DeliveryState.Returned }).Select(move => new ReadyMessage(move.Name, move.After))];
-            returned(tree, ready, [.. moves.Where(move => move.FreesGroup).Select(move => move.Name)]);
+            returned(tree, ready, [.. moves.Where(move => move.FreesGroup).Select(move => move.Name)], written.Zxid);
         }
     }
 

@@ -77,9 +77,9 @@ internal sealed class DequeueLoop
     }
 
     /// <inheritdoc cref="ReadyWindow.Returned"/>
-    internal void Returned(string life, IReadOnlyList<ReadyMessage> messages, IReadOnlyList<MessageName> done)
+    internal void Returned(string life, IReadOnlyList<ReadyMessage> messages, IReadOnlyList<MessageName> done, long zxid)
     {
-        _window.Returned(life, messages, done);
+        _window.Returned(life, messages, done, zxid);
         Signal();
     }
 

@@ -59,7 +59,7 @@ internal sealed class BacklogChanges(KnownQueue queue, QueueServices services, D
                     .Where(message => wanted?.Contains(message.Name) != false).Select(message => new DeliveryMove(message, next(message.Delivery?.Record)));
                 foreach (DeliveryMove[] some in found.Take((int)Math.Min(SegmentName.Size, max - done - last.Length)).Chunk(MovedAtOnce))
                 {
-                    done += await MoveAsync(tree, last, cancellation).ConfigureAwait(false);
+                    await MoveAsync(last).ConfigureAwait(false);
                     last = some;
                 }
             }
@@ -67,7 +67,7 @@ internal sealed class BacklogChanges(KnownQueue queue, QueueServices services, D
             if (!await FinishAsync(tree, last, done + last.Length, record, cancellation).ConfigureAwait(false))
             {
                 // One of them is no more possible.
-                done += await MoveAsync(tree, last, cancellation).ConfigureAwait(false);
+                await MoveAsync(last).ConfigureAwait(false);
                 last = [];
                 await FinishAsync(tree, last, done, record, cancellation).ConfigureAwait(false);
             }
@@ -78,6 +78,21 @@ internal sealed class BacklogChanges(KnownQueue queue, QueueServices services, D
         {
             // That would say that nothing was done.
             throw new EffectUnknownException($"{done} messages were changed, and perhaps more. Those that are left can be changed by another request.", e);
+        }
+
+        // If one of them is no more possible, the others are made one by one: in their order, and each counts even if the next one fails.
+        async Task MoveAsync(DeliveryMove[] some)
+        {
+            if (some.Length == 0 || await moves.TryMoveAsync(tree, some, cancellation).ConfigureAwait(false))
+            {
+                done += some.Length;
+                return;
+            }
+
+            foreach (DeliveryMove move in some)
+            {
+                done += await moves.TryMoveAsync(tree, [move], cancellation).ConfigureAwait(false) ? 1 : 0;
+            }
         }
     }
 
@@ -95,19 +110,6 @@ internal sealed class BacklogChanges(KnownQueue queue, QueueServices services, D
             tree, last, unit => record?.AddTo(unit, outcome), null, services.Lanes.NewDeadline(), cancellation).ConfigureAwait(false);
         // If the record was refused, the request was carried out before. The caller is then told that outcome, not this one.
         return result.Committed || result.Part is not null;
-    }
-
-    /// <summary>Makes moves. If one of them is no more possible, the others are made one by one.</summary>
-    /// <returns>How many were made.</returns>
-    private async Task<int> MoveAsync(QueueTree tree, DeliveryMove[] some, CancellationToken cancellation)
-    {
-        if (some.Length == 0 || await moves.TryMoveAsync(tree, some, cancellation).ConfigureAwait(false))
-        {
-            return some.Length;
-        }
-
-        bool[] moved = await Task.WhenAll(some.Select(move => moves.TryMoveAsync(tree, [move], cancellation))).ConfigureAwait(false);
-        return moved.Count(isMoved => isMoved);
     }
 
     /// <summary>The messages of a segment that are in one of the states, in the order in which they leave.</summary>

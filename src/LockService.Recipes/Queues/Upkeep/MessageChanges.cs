@@ -146,7 +146,7 @@ internal sealed class MessageChanges(KnownQueue queue, QueueServices services, D
         if (result.Committed)
         {
             queue.Learn(after);
-            moves.TakeIn(tree, both);
+            moves.TakeIn(tree, both, result);
         }
 
         return (result, id);
