@@ -1,21 +1,58 @@
+using System.Diagnostics;
+using LockService.Recipes.Leases;
 using LockService.Testing;
 using Xunit;
 
 namespace LockService.Recipes.Tests;
 
 /// <summary>
-/// No task of the recipes may fail without anybody who looks at it. The runtime tells that of all tasks of the process, also of calls that other
-/// tests have given up: so nothing else runs beside these tests.
+/// No task of the recipes may fail without anybody who looks at it. The runtime tells that of all tasks of the process, whenever it collects them, also
+/// of calls that other tests gave up long ago: so each of these plays has a process of its own.
 /// </summary>
-[Collection(nameof(UnobservedFailureTests))]
-[CollectionDefinition(nameof(UnobservedFailureTests), DisableParallelization = true)]
-public sealed class UnobservedFailureTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>
+public sealed class UnobservedFailureTests
 {
     private static readonly AcquireOptions s_try = new() { Owner = "me" };
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
 
-    [Fact]
-    public async Task N1_no_failure_stays_unobserved_when_the_answers_to_pipelined_requests_are_lost()
+    private static readonly Dictionary<string, Func<ZooKeeperFixture, Task>> s_plays = new()
+    {
+        ["N1: the answers to pipelined requests are lost"] = LoseAnswersAsync,
+        ["what was enqueued here and elsewhere is taken together"] = DequeueTogetherAsync,
+        ["callers leave while ZooKeeper is away"] = LeaveAsync,
+    };
+
+    public static TheoryData<string> Plays => [.. s_plays.Keys];
+
+    [Theory]
+    [MemberData(nameof(Plays))]
+    public async Task No_failure_stays_unobserved_when(string play)
+    {
+        using Process process = Process.Start(new ProcessStartInfo("dotnet", [GetType().Assembly.Location, play]) { RedirectStandardError = true })!;
+        try
+        {
+            string errors = await Eventually.CompletesAsync("the process ends", process.StandardError.ReadToEndAsync(), TimeSpan.FromMinutes(3));
+            await process.WaitForExitAsync();
+            Assert.True(errors.Length == 0 && process.ExitCode == 0, $"Exit code {process.ExitCode}: {errors}");
+        }
+        finally
+        {
+            process.Kill(entireProcessTree: true);
+        }
+    }
+
+    /// <summary>That process. It prints each task that has failed and is collected before anybody has looked at it.</summary>
+    private static async Task Main(string[] arguments)
+    {
+        TaskScheduler.UnobservedTaskException += (task, e) => Console.Error.WriteLine($"{task}: {e.Exception}");
+        var zooKeeper = new ZooKeeperFixture();
+        await zooKeeper.InitializeAsync();
+        await s_plays[arguments[0]](zooKeeper);
+        await zooKeeper.DisposeAsync();
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+    }
+
+    private static async Task LoseAnswersAsync(ZooKeeperFixture zooKeeper)
     {
         await using Instances instances = await Instances.OnAsync(zooKeeper);
         using var proxy = new ZooKeeperProxy(zooKeeper.Server.Port);
@@ -27,71 +64,56 @@ public sealed class UnobservedFailureTests(ZooKeeperFixture zooKeeper) : IClassF
         Locks other = instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("report", s_try, default));
 
-        await AssertNoneAsync(async () =>
-        {
-            Task sync = proxy.DropNextReply(RequestKind.Sync);
-            await instance.Locks.AcquireAsync("report", s_try, default);
-            Task create = proxy.DropNextReply(RequestKind.Multi);
-            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
-            await Eventually.CompletesAsync("the faults struck", Task.WhenAll(create, sync));
-            await instances.QueueIsAsync("report", 2);
-            await other.ReleaseAsync("report", held.LeaseId);
-            LockGrant granted = await Instances.GrantedAsync(waiting);
-            Task release = proxy.DropNextReply(RequestKind.Multi);
-            await instance.Locks.ReleaseAsync("report", granted.LeaseId);
-            await Eventually.CompletesAsync("the fault struck", release);
-        });
+        Task sync = proxy.DropNextReply(RequestKind.Sync);
+        await instance.Locks.AcquireAsync("report", s_try, default);
+        Task create = proxy.DropNextReply(RequestKind.Multi);
+        Task<AcquireResult> waiting = instance.Locks.AcquireAsync("report", s_wait, default);
+        await Eventually.CompletesAsync("the faults struck", Task.WhenAll(create, sync));
+        await instances.QueueIsAsync("report", 2);
+        await other.ReleaseAsync("report", held.LeaseId);
+        LockGrant granted = await Instances.GrantedAsync(waiting);
+        Task release = proxy.DropNextReply(RequestKind.Multi);
+        await instance.Locks.ReleaseAsync("report", granted.LeaseId);
+        await Eventually.CompletesAsync("the fault struck", release);
     }
 
-    [Fact]
-    public async Task What_was_enqueued_here_and_elsewhere_is_taken_together_and_nothing_of_it_twice()
+    private static async Task DequeueTogetherAsync(ZooKeeperFixture zooKeeper)
     {
         await using TestInstance one = await TestInstance.StartAsync(zooKeeper);
         await using TestInstance two = await TestInstance.StartAsync(zooKeeper, one.Chroot);
         int together = 0;
 
-        await AssertNoneAsync(async () =>
+        for (int round = 0; round < 50; round++)
         {
-            for (int round = 0; round < 50; round++)
+            await one.Queues.EnqueueAsync("q", QueueTests.Bodies(1), default);
+            await two.Queues.EnqueueAsync("q", QueueTests.Bodies(2), default);
+            for (int left = 2; left > 0;)
             {
-                await one.Queues.EnqueueAsync("q", QueueTests.Bodies(1), default);
-                await two.Queues.EnqueueAsync("q", QueueTests.Bodies(2), default);
-                for (int left = 2; left > 0;)
-                {
-                    IReadOnlyList<LeasedMessage> messages = await one.Queues.DequeueAsync("q", 2, TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(30), default);
-                    left -= messages.Count;
-                    together += messages.Count == 2 ? 1 : 0;
-                }
+                IReadOnlyList<LeasedMessage> messages = await one.Queues.DequeueAsync("q", 2, TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(30), default);
+                left -= messages.Count;
+                together += messages.Count == 2 ? 1 : 0;
             }
-        });
+        }
 
         Assert.True(together > 0);
     }
 
-    /// <summary>Fails if a task fails meanwhile and is collected before anybody has looked at it.</summary>
-    private static async Task AssertNoneAsync(Func<Task> play)
+    private static async Task LeaveAsync(ZooKeeperFixture zooKeeper)
     {
-        CollectGarbage();
-        Exception? unobserved = null;
-        void Note(object? sender, UnobservedTaskExceptionEventArgs e) => unobserved = e.Exception;
-        TaskScheduler.UnobservedTaskException += Note;
-        try
-        {
-            await play();
-            CollectGarbage();
+        await using TestInstance other = await TestInstance.StartAsync(zooKeeper);
+        LockGrant held = await Instances.GrantedAsync(other.Locks.AcquireAsync("report", s_try, default));
+        await using TestInstance instance = await TestInstance.StartAsync(zooKeeper, other.Chroot, storeDeadline: TimeSpan.FromSeconds(1));
+        instance.Proxy.Refuse();
+        instance.Proxy.Cut();
 
-            Assert.Null(unobserved);
-        }
-        finally
-        {
-            TaskScheduler.UnobservedTaskException -= Note;
-        }
-    }
+        var left = new CancellationToken(canceled: true);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => instance.Locks.GetLeaseAsync(held.LeaseId, left));
+        var version = new StoredVersion(1, ConfigBodies.NewName(), 0, "text/plain", default, "me", null, null);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => new ConfigBodies(instance.Services).ReadAsync(version, left));
+        var request = new LeaseRequest(instance.Held, LeaseKind.Lock, [instance.Held.Of(LeaseKind.Lock)["report"]], [LockMode.Exclusive], s_wait, null);
+        Assert.Null(await instance.Held.Deadlocks.FindAsync(request, [], default));
 
-    private static void CollectGarbage()
-    {
-        GC.Collect();
-        GC.WaitForPendingFinalizers();
-        GC.Collect();
+        // The deadline of this call is later than all theirs.
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Locks.GetLeaseAsync(held.LeaseId, default));
     }
 }

@@ -51,17 +51,9 @@ internal sealed class ConfigBodies(RecipeServices services, long maxBytes = 32 *
         string name, int bytes, Func<string, Task<ReadOnlyMemory<byte>?>> read, CancellationToken cancellation)
     {
         LinkedListNode<KnownBody> known = Find(name, bytes, read);
-        try
+        if (await known.Value.Reading.Value.WaitAsync(cancellation).ConfigureAwait(false) is { } body)
         {
-            if (await known.Value.Reading.Value.WaitAsync(cancellation).ConfigureAwait(false) is { } body)
-            {
-                return body;
-            }
-        }
-        catch (StoreUnavailableException)
-        {
-            Forget(known);
-            throw;
+            return body;
         }
 
         Forget(known);
@@ -74,10 +66,16 @@ internal sealed class ConfigBodies(RecipeServices services, long maxBytes = 32 *
         {
             if (_known.TryGetValue(name, out LinkedListNode<KnownBody>? known))
             {
-                return known;
+                if (known.Value.Reading is not { IsValueCreated: true, Value.IsFaulted: true })
+                {
+                    return known;
+                }
+
+                // A read that has failed is no answer to whoever asks later.
+                Forget(known);
             }
 
-            known = _order.AddLast(new KnownBody(name, bytes + Overhead, new(() => read(name))));
+            known = _order.AddLast(new KnownBody(name, bytes + Overhead, new(() => read(name).MayBeAbandoned())));
             _known.Add(name, known);
             _bytes += known.Value.Bytes;
             while (_bytes > maxBytes && _order.First != known)

@@ -147,7 +147,7 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
         {
             Task change = services.ChangeAsync(request.Resources, queues => _admission.Decide(caller, queues, place), services.Lanes.NewDeadline(), isPatient: mayWait);
             // Who comes later may be served at once.
-            await change.WaitAsync(mayWait && !services.Drained.IsCancellationRequested ? services.Drained : CancellationToken.None).ConfigureAwait(false);
+            await (mayWait && !services.Drained.IsCancellationRequested ? change.MayBeAbandoned().WaitAsync(services.Drained) : change).ConfigureAwait(false);
         }
         catch (OperationCanceledException e) when (services.Drained.IsCancellationRequested)
         {

@@ -1,4 +1,5 @@
 using LockService.Recipes.Engine;
+using LockService.Recipes.Store;
 
 namespace LockService.Recipes.Leases;
 
@@ -61,7 +62,8 @@ internal sealed class DeadlockDetector(LeaseServices services)
 
             // Also that the first one on the way is still before them: it may have left since, and only then have begun to wait.
             WaitEdge first = before.First(edge => edge.Wait.Blocker == way[0].Wait.Waiter);
-            bool isCaught = await IsThereAsync([first with { Waiter = first.Blocker }, .. way], cancellation).WaitAsync(s_patience, services.Clock, cancellation).ConfigureAwait(false);
+            bool isCaught = await IsThereAsync([first with { Waiter = first.Blocker }, .. way], cancellation).MayBeAbandoned()
+                .WaitAsync(s_patience, services.Clock, cancellation).ConfigureAwait(false);
             return isCaught ? [owner, .. way.Select(edge => edge.Wait.Waiter), owner] : null;
         }
         catch (Exception e) when (e is TimeoutException or StoreUnavailableException)
@@ -78,7 +80,7 @@ internal sealed class DeadlockDetector(LeaseServices services)
             bool isFresh = _latest is { IsCompletedSuccessfully: true } && services.Clock.GetTimestamp() < Volatile.Read(ref _usedUntil);
             return isFresh || _latest is { IsCompleted: false }
                 ? _latest!
-                : _latest = LookAsync();
+                : _latest = LookAsync().MayBeAbandoned();
         }
 
         async Task<(List<WaitEdge>, bool)> LookAsync()

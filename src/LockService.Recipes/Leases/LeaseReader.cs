@@ -44,7 +44,7 @@ internal sealed class LeaseReader(LeaseServices services)
     /// <summary>Reads a lease; null if it has ended. Reflects every change acknowledged before the call.</summary>
     internal async Task<(LockHolder Holder, SeenLease Lease)?> FindAsync(Lease lease, CancellationToken cancellation)
     {
-        if ((await FindAsync([lease], services.Lanes.NewDeadline()).WaitAsync(cancellation).ConfigureAwait(false))[0] is not { } seen)
+        if ((await FindAsync([lease], services.Lanes.NewDeadline()).MayBeAbandoned().WaitAsync(cancellation).ConfigureAwait(false))[0] is not { } seen)
         {
             return null;
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using LockService.Recipes.Store;
 
 namespace LockService.Recipes.Leases;
 
@@ -39,7 +40,7 @@ internal sealed class ParkedWaiters(LeaseServices services)
             await services.ChangeAsync(
                 request.Resources,
                 queues => Array.ConvertAll(seen = queues, queue => queue.Waiters.Any(one => one.Node == request.Node) ? queue.Pause(request.Node, isPaused: true).Advance() : queue),
-                services.Lanes.NewDeadline()).WaitAsync(services.Drained).ConfigureAwait(false);
+                services.Lanes.NewDeadline()).MayBeAbandoned().WaitAsync(services.Drained).ConfigureAwait(false);
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
         {

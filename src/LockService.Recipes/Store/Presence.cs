@@ -70,7 +70,7 @@ internal sealed class Presence(StoreCalls store, SharedReads reads, Coordination
             }
 
             name = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-            _own = (client, name.Task);
+            _own = (client, name.Task.MayBeAbandoned());
         }
 
         _ = CreateAsync(client, name);

@@ -51,6 +51,16 @@ public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Assert.Equal(10, await ReadAsync(kept));
     }
 
+    [Fact]
+    public async Task A_read_that_fails_after_its_readers_have_left_is_made_again_for_the_next()
+    {
+        var first = new TaskCompletionSource<ReadOnlyMemory<byte>?>();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _bodies.ReadAsync("body", 3, _ => first.Task, new CancellationToken(canceled: true)));
+        first.SetException(new StoreUnavailableException("ZooKeeper is away."));
+
+        Assert.Equal(3, (await _bodies.ReadAsync("body", 3, _ => Task.FromResult<ReadOnlyMemory<byte>?>(new byte[3]), default))?.Length);
+    }
+
     private async Task<int?> ReadAsync(StoredVersion version) => (await _bodies.ReadAsync(version, default))?.Length;
 
     private async Task<StoredVersion> PutAsync(int size)

@@ -81,7 +81,7 @@ internal sealed class MessageChanges(KnownQueue queue, QueueServices services, D
             (bool exists, SeenDelivery? delivery) = await services.Store.ReadAsync(
                 async (client, token) =>
                 {
-                    Task<Stat?> message = client.ExistsAsync(tail.Tree.Message(name), token);
+                    Task<Stat?> message = client.ExistsAsync(tail.Tree.Message(name), token).MayBeAbandoned();
                     IEnumerable<SeenDelivery> found = await new QueueReader(services.Reads, client, tail.Tree).ReadDeliveriesAsync([name], token).ConfigureAwait(false);
                     return (await message.ConfigureAwait(false) is not null, found.SingleOrDefault());
                 },
