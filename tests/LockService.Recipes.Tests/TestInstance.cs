@@ -87,8 +87,6 @@ internal sealed class TestInstance : IAsyncDisposable
     /// <summary>Not started: its writes would be struck by faults that are meant for others.</summary>
     internal SharedClock Time => _instance.Services.Time;
 
-    internal Delays Delays => _instance.Queueing.Delays;
-
     internal Barriers Barriers => _instance.Barriers;
 
     internal Queues Queues => _instance.Queues;

@@ -48,6 +48,8 @@ public sealed class UnobservedFailureTests
         await zooKeeper.InitializeAsync();
         await s_plays[arguments[0]](zooKeeper);
         await zooKeeper.DisposeAsync();
+        // Off the stack on which the play has ended: that holds its instances, and the tasks that they remember.
+        await Task.Yield();
         GC.Collect();
         GC.WaitForPendingFinalizers();
     }

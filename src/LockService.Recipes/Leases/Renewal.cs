@@ -88,7 +88,8 @@ internal sealed class Renewal(LeaseServices services, Lease lease, RenewTerms te
         bool limited = before.MaxHoldMs > 0;
         TimeSpan age = limited ? Longer(before.Age, services.Leases.Age(_path) ?? TimeSpan.Zero) : TimeSpan.Zero;
         TimeSpan left = limited ? TimeSpan.FromMilliseconds(before.MaxHoldMs) - age : wanted;
-        if (limited && left < s_least)
+        // Versions of a lease are compared to tell which is the later one. If they went on to negative numbers, no instance would ever end it.
+        if ((limited && left < s_least) || version == int.MaxValue)
         {
             return null;
         }

@@ -1,6 +1,7 @@
 using LockService.Recipes.Leases;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
+using LockService.ZooKeeper;
 using Xunit;
 
 namespace LockService.Recipes.Tests;
@@ -28,6 +29,28 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromHours(1) }, default));
 
         Assert.Equal(TimeSpan.FromSeconds(4), grant.Ttl);
+    }
+
+    [Fact]
+    public async Task A_lease_whose_versions_are_used_up_is_not_renewed_and_ends()
+    {
+        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
+        LockGrant grant;
+        string path;
+        NodeData node;
+        await using (TestInstance maker = await TestInstance.StartAsync(server, ""))
+        {
+            grant = await Instances.GrantedAsync(maker.Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromHours(1) }, default));
+            path = Lease.Parse(maker.Options.Root, grant.LeaseId)!.Path;
+            node = (await maker.Direct.GetDataAsync(path))!;
+        }
+
+        await server.RestartWithVersionAsync(path, node.Data.ToArray(), int.MaxValue - 1);
+        await using TestInstance instance = await TestInstance.StartAsync(server, "");
+
+        Assert.NotNull(await instance.Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(5), null, default));
+        Assert.Null(await instance.Locks.RenewAsync("report", grant.LeaseId, null, null, default));
+        await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Owner = "next", Wait = TimeSpan.FromMinutes(1) }, default));
     }
 
     [Theory]

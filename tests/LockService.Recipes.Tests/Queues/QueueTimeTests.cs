@@ -46,6 +46,25 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
     });
 
     [Fact]
+    public Task Delays_of_messages_that_were_removed_elsewhere_are_forgotten_and_the_others_end_in_time() => Scenario.PlayAsync(async site =>
+    {
+        (Coordination instance, Queues other) = (site.Start(), site.Start().Queues);
+        NewMessage[] hundred = [.. Enumerable.Range(0, 100).Select(i => Message(i) with { Delay = TimeSpan.FromHours(1) })];
+        await instance.Queues.EnqueueAsync("kept", [Message(1) with { Delay = TimeSpan.FromMinutes(4) }], null, s_never);
+        TimeSpan begin = site.Now;
+
+        for (int round = 0; round < 40; round++)
+        {
+            await instance.Queues.EnqueueAsync("q", hundred, null, s_never);
+            Assert.Equal(100, await other.Messages.PurgeAsync("q", MessageState.Delayed, null, s_never));
+            Assert.InRange(instance.Queueing.Delays.Count, 1, 1_100);
+        }
+
+        Assert.Single(await instance.Queues.DequeueAsync("kept", 1, TimeSpan.FromMinutes(10), s_lease, s_never));
+        Assert.InRange(site.Now - begin, TimeSpan.FromMinutes(4), s_late + TimeSpan.FromMinutes(4));
+    });
+
+    [Fact]
     public Task A_delay_goes_on_when_the_instance_that_timed_it_is_gone() => Scenario.PlayAsync(async site =>
     {
         Coordination gone = site.Start();

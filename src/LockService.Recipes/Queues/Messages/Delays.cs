@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using LockService.Recipes.Store;
+using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Queueing;
@@ -8,6 +9,10 @@ namespace LockService.Recipes.Queueing;
 /// Times the delays of messages. Other than a lease, a delay cannot be renewed, so that neither an outage nor a new observer makes it longer. An
 /// instance that takes over from another one learns from the <see cref="SharedClock"/> what is left of a delay.
 /// </summary>
+/// <remarks>
+/// Nobody tells it of messages that are removed before their time, perhaps through another instance. So whenever the number of delays has doubled, it reads
+/// their nodes and drops the delays of those that are gone or changed. That is two reads for each delay at most.
+/// </remarks>
 internal sealed class Delays : IAsyncDisposable
 {
     /// <summary>The shortest time from one look at what is due to the next.</summary>
@@ -18,22 +23,34 @@ internal sealed class Delays : IAsyncDisposable
     /// <summary>Ends at one look, 2,000 in a second, so that many at once do not crowd out everything else.</summary>
     private const int EndsAtOnce = 50;
 
-    private readonly TimeProvider _clock;
+    /// <summary>Fewer delays are not worth pruning.</summary>
+    private const int LeastPruned = 1_000;
+
+    /// <summary>Nodes read with one request.</summary>
+    private const int ReadAtOnce = 200;
+
+    private readonly RecipeServices _services;
     private readonly ILogger _logger;
     private readonly Lock _gate = new();
     private readonly PriorityQueue<(string Path, int Version), long> _due = new();
     private readonly ConcurrentDictionary<string, int> _timed = new();
     private readonly Alarm _alarm;
 
-    internal Delays(TimeProvider clock, ILogger<Delays> logger)
+    /// <summary>At so many delays they are pruned next; out of reach while that is under way.</summary>
+    private int _pruneAt = LeastPruned;
+
+    internal Delays(RecipeServices services)
     {
-        _clock = clock;
-        _logger = logger;
-        _alarm = new Alarm(clock, s_pause, EndDue, Tell);
+        _services = services;
+        _logger = services.Logs.CreateLogger<Delays>();
+        _alarm = new Alarm(services.Clock, s_pause, EndDue, Tell);
     }
 
     /// <summary>Ends a delay, on condition that the delivery's node still has the version.</summary>
     internal Func<string, int, CancellationToken, Task> End { get; set; } = (_, _, _) => Task.CompletedTask;
+
+    /// <summary>How many nodes have a delay that is being timed.</summary>
+    internal int Count => _timed.Count;
 
     /// <summary>Starts to time what is left of a delay; nothing if it is timed already. Another version of the node has another delay, or none.</summary>
     internal void Add(string path, int version, TimeSpan left)
@@ -45,7 +62,16 @@ internal sealed class Delays : IAsyncDisposable
                 _timed[path] = version;
                 Enqueue(path, version, left);
             }
+
+            if (_due.Count < _pruneAt)
+            {
+                return;
+            }
+
+            _pruneAt = int.MaxValue;
         }
+
+        _ = PruneAsync();
     }
 
     /// <summary>Whether a delay of the node is being timed, of whatever version.</summary>
@@ -99,9 +125,54 @@ internal sealed class Delays : IAsyncDisposable
         }
     }
 
+    private async Task PruneAsync()
+    {
+        (string Path, int Version)[] delays;
+        lock (_gate)
+        {
+            delays = [.. _due.UnorderedItems.Select(item => item.Element)];
+        }
+
+        HashSet<(string Path, int Version)> over = [];
+        try
+        {
+            foreach ((string Path, int Version)[] some in delays.Chunk(ReadAtOnce))
+            {
+                // The latest: a server that lags behind may not have a new node yet.
+                NodeData?[] nodes = await _services.Store.ReadAsync(
+                    (client, token) => _services.Reads.GetDataAsync(client, Array.ConvertAll(some, delay => delay.Path), latest: true, token), _alarm.Stopping).ConfigureAwait(false);
+                over.UnionWith(some.Where((delay, i) => nodes[i]?.Stat.Version != delay.Version));
+            }
+        }
+        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
+        {
+            BackgroundFailure.Tell(_logger, LogLevel.Debug, "Not all delays could be looked at", e.Message);
+        }
+        finally
+        {
+            Drop(over, delays.Length - over.Count);
+        }
+    }
+
+    private void Drop(HashSet<(string Path, int Version)> over, int kept)
+    {
+        lock (_gate)
+        {
+            ((string, int), long)[] left = [.. _due.UnorderedItems.Where(item => !over.Contains(item.Element))];
+            _due.Clear();
+            _due.EnqueueRange(left);
+            foreach ((string path, int version) in over)
+            {
+                _timed.TryRemove(new(path, version));
+            }
+
+            _pruneAt = Math.Max(LeastPruned, 2 * kept);
+        }
+    }
+
     private void Enqueue(string path, int version, TimeSpan left)
     {
-        long end = Deadline.After(left, _clock).Timestamp;
+        long end = Deadline.After(left, _services.Clock).Timestamp;
         _due.Enqueue((path, version), end);
         _alarm.SetFor(end);
     }

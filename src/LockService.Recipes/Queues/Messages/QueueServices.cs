@@ -1,6 +1,5 @@
 using LockService.Recipes.Engine;
 using LockService.Recipes.Store;
-using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes.Queueing;
 
@@ -12,7 +11,7 @@ internal sealed record QueueServices : RecipeServices, IAsyncDisposable
         : base(common)
     {
         Writer = new QueueWriter(Lanes);
-        Delays = new Delays(Clock, Logs.CreateLogger<Delays>());
+        Delays = new Delays(common);
         Seats = new WaiterSeats(Options.MaxWaiters);
         Metrics = new QueueMetrics(Lanes.Metrics.Meter);
         Feeds = new OpenFeeds<QueueEvent>(common);
