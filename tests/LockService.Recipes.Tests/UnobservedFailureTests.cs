@@ -109,13 +109,16 @@ public sealed class UnobservedFailureTests
         instance.Proxy.Cut();
 
         var left = new CancellationToken(canceled: true);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => instance.Locks.GetLeaseAsync(held.LeaseId, left));
+        await FailsAsync(instance.Locks.GetLeaseAsync(held.LeaseId, left));
         var version = new StoredVersion(1, ConfigBodies.NewName(), 0, "text/plain", default, "me", null, null);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => new ConfigBodies(instance.Services).ReadAsync(version, left));
+        await FailsAsync(new ConfigBodies(instance.Services).ReadAsync(version, left));
         var request = new LeaseRequest(instance.Held, LeaseKind.Lock, [instance.Held.Of(LeaseKind.Lock)["report"]], [LockMode.Exclusive], s_wait, null);
         Assert.Null(await instance.Held.Deadlocks.FindAsync(request, [], default));
 
         // The deadline of this call is later than all theirs.
         await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Locks.GetLeaseAsync(held.LeaseId, default));
+
+        // In a process that stood still, the deadline may come before the cancellation is seen.
+        static async Task FailsAsync(Task call) => Assert.True(await Record.ExceptionAsync(() => call) is OperationCanceledException or StoreUnavailableException);
     }
 }

@@ -64,17 +64,7 @@ internal sealed record BarrierDocument(string Life, long Turn)
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, BarrierDocumentJson.Default.BarrierDocument);
 
     /// <returns>Null if the data is something else.</returns>
-    internal static BarrierDocument? Parse(ReadOnlyMemory<byte> data)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(data.Span, BarrierDocumentJson.Default.BarrierDocument);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    internal static BarrierDocument? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, BarrierDocumentJson.Default.BarrierDocument);
 }
 
 /// <summary>A participant who is there.</summary>

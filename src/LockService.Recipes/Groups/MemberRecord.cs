@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Store;
 using LockService.Recipes.Store.Commit;
 using LockService.ZooKeeper;
 
@@ -46,17 +47,7 @@ internal sealed record MemberRecord
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, MemberRecordJson.Default.MemberRecord);
 
     /// <summary>Parses a node's data; null if a client wrote something else there, past the service.</summary>
-    internal static MemberRecord? Parse(ReadOnlyMemory<byte> data)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(data.Span, MemberRecordJson.Default.MemberRecord);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    internal static MemberRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, MemberRecordJson.Default.MemberRecord);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

@@ -1,6 +1,5 @@
 using System.Globalization;
 using LockService.Recipes.Engine;
-using LockService.Recipes.Store;
 using LockService.Recipes.Store.Commit;
 using LockService.ZooKeeper;
 
@@ -19,16 +18,12 @@ internal sealed class BrokenLeaseFeed(RecipeServices services) : Feed<BrokenLeas
 
     internal static string FolderOf(RecipeServices services) => $"{services.Options.Root}/broken";
 
-    /// <summary>Adds the notice to the unit that breaks the lease. It is refused until there is a folder (<see cref="EnsureFolderAsync"/>).</summary>
+    /// <summary>Adds the notice to the unit that breaks the lease. It is refused until there is a folder.</summary>
     internal static void AddNotice(AtomicWrite unit, RecipeServices services, long token)
     {
         string notice = string.Create(CultureInfo.InvariantCulture, $"{FolderOf(services)}/{token}");
         unit.Create(notice, default, CreateMode.Persistent).Delete(notice, -1);
     }
-
-    /// <summary>Makes the folder for notices, which stays.</summary>
-    internal static Task<bool> EnsureFolderAsync(RecipeServices services, Deadline deadline) =>
-        services.Store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, FolderOf(services), default, token), deadline);
 
     protected override bool IsWanted(string name) => false;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using LockService.Recipes.Store;
 
 namespace LockService.Recipes.Leases;
 
@@ -299,30 +300,9 @@ internal sealed record LeaseQueue
 
     private Waiter[] Without(int place) => [.. Waiters.Take(place), .. Waiters.Skip(place + 1)];
 
-    private int IndexOf(Func<Waiter, bool> isWanted)
-    {
-        for (int i = 0; i < Waiters.Length; i++)
-        {
-            if (isWanted(Waiters[i]))
-            {
-                return i;
-            }
-        }
+    private int IndexOf(Predicate<Waiter> isWanted) => Array.FindIndex(Waiters, isWanted);
 
-        return -1;
-    }
-
-    internal static LeaseQueue? Parse(ReadOnlyMemory<byte> data)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(data.Span, LeaseRecordJson.Default.LeaseQueue);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    internal static LeaseQueue? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, LeaseRecordJson.Default.LeaseQueue);
 
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, LeaseRecordJson.Default.LeaseQueue);
 }

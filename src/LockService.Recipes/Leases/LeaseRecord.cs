@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using LockService.Recipes.Store;
 
 namespace LockService.Recipes.Leases;
 
@@ -80,17 +81,7 @@ internal sealed record LeaseRecord
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, LeaseRecordJson.Default.LeaseRecord);
 
     /// <summary>Parses a node's data; null if a client wrote something else there, past the service.</summary>
-    internal static LeaseRecord? Parse(ReadOnlyMemory<byte> data)
-    {
-        try
-        {
-            return data.IsEmpty ? null : JsonSerializer.Deserialize(data.Span, LeaseRecordJson.Default.LeaseRecord);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    internal static LeaseRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, LeaseRecordJson.Default.LeaseRecord);
 
     /// <summary>All nodes of a lease, first the one that has it: they come into being in one transaction, and go in one.</summary>
     internal IReadOnlyList<string> NodesOf(string path)

@@ -76,16 +76,6 @@ internal sealed class LeaseTimes(LeaseServices services)
 internal sealed record NotedLease(string Path, int Version, long LeftMs)
 {
     /// <summary>Those in a node; none if there is no node, or a client wrote something else there, past the service.</summary>
-    internal static NotedLease[] Parse(NodeData? node)
-    {
-        try
-        {
-            NotedLease?[]? noted = node is null ? null : JsonSerializer.Deserialize(node.Data.Span, LeaseRecordJson.Default.NotedLeaseArray);
-            return [.. (noted ?? []).OfType<NotedLease>().Where(one => one.Path is not null)];
-        }
-        catch (JsonException)
-        {
-            return [];
-        }
-    }
+    internal static NotedLease[] Parse(NodeData? node) =>
+        [.. (StoredJson.Parse(node?.Data ?? default, LeaseRecordJson.Default.NotedLeaseArray) ?? []).OfType<NotedLease>().Where(one => one.Path is not null)];
 }

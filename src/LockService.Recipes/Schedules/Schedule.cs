@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using LockService.Recipes.Engine;
 using LockService.Recipes.Queueing.Enqueueing;
+using LockService.Recipes.Store;
 
 namespace LockService.Recipes;
 
@@ -45,19 +46,8 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
     internal ScheduleState ToState(string name, long writtenAtMs) => new(
         name, Settings, NextAt(writtenAtMs), Progress.LastAtMs is { } last ? DateTimeOffset.FromUnixTimeMilliseconds(last) : null, Progress.LastMessageId);
 
-    private static Schedule? Read(ReadOnlyMemory<byte> data)
-    {
-        try
-        {
-            // Anybody can write to ZooKeeper: one node that is no schedule must not spoil the list of all.
-            return JsonSerializer.Deserialize(data.Span, StoredScheduleJson.Default.Schedule) is
-                { Settings: { Queue: not null, Message: not null, Times.HaveNext: true }, Progress: not null } schedule ? schedule : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    private static Schedule? Read(ReadOnlyMemory<byte> data) =>
+        StoredJson.Parse(data, StoredScheduleJson.Default.Schedule) is { Settings: { Queue: not null, Message: not null, Times.HaveNext: true }, Progress: not null } schedule ? schedule : null;
 
     private static ReadOnlyMemory<byte> Write(Schedule? schedule) => JsonSerializer.SerializeToUtf8Bytes(schedule!, StoredScheduleJson.Default.Schedule);
 }

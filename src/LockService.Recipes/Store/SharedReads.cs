@@ -9,7 +9,7 @@ namespace LockService.Recipes.Store;
 /// </summary>
 /// <remarks>
 /// An idle session is read at once. A round is no snapshot: each read is one by itself. Lost connection: all callers of the round are told,
-/// and ask again (<see cref="AgainAsync"/>) or not. The read of a caller who leaves stays in its round, which does no harm.
+/// and ask again or not. The read of a caller who leaves stays in its round, which does no harm.
 /// <para>ZooKeeper has each answer in its memory, several times over, until it has left. So what several callers of a round ask for is read once, and bodies of
 /// messages are read a few at a time, however many callers want some.</para>
 /// </remarks>
@@ -53,22 +53,6 @@ internal sealed class SharedReads(int bodiesAtOnce = 20)
         NodeData?[][] read = await Task.WhenAll(paths.Chunk(bodiesAtOnce).Select(
             some => ReadAsync(line, some, false, 1, s_addData, static (result, index) => result.Data(index), cancellation))).ConfigureAwait(false);
         return [.. read.SelectMany(some => some)];
-    }
-
-    /// <summary>Repeats a read on one session, across reconnections, until it is answered.</summary>
-    internal static async Task<T> AgainAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            try
-            {
-                return await read(cancellation).ConfigureAwait(false);
-            }
-            catch (OutcomeUnknownException)
-            {
-                // The client is reconnecting, and the next request waits for that.
-            }
-        }
     }
 
     private Line LineOf(ZooKeeperClient client) => _lines.GetValue(client, static of => new Line(of, MaxParts));

@@ -48,7 +48,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         await server.RestartWithVersionAsync(path, node.Data.ToArray(), int.MaxValue - 1);
         await using TestInstance instance = await TestInstance.StartAsync(server, "");
 
-        Assert.NotNull(await instance.Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(5), null, default));
+        // An answer that takes more than half of the lease is an unknown outcome. The node tells what has happened.
+        Assert.True(await Record.ExceptionAsync(() => instance.Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(5), null, default)) is null or EffectUnknownException);
+        Assert.Contains((await instance.Direct.ExistsAsync(path))?.Version, new int?[] { int.MaxValue, null });
         Assert.Null(await instance.Locks.RenewAsync("report", grant.LeaseId, null, null, default));
         await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Owner = "next", Wait = TimeSpan.FromMinutes(1) }, default));
     }

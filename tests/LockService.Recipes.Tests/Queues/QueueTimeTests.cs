@@ -61,7 +61,8 @@ public sealed class QueueTimeTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
         }
 
         Assert.Single(await instance.Queues.DequeueAsync("kept", 1, TimeSpan.FromMinutes(10), s_lease, s_never));
-        Assert.InRange(site.Now - begin, TimeSpan.FromMinutes(4), s_late + TimeSpan.FromMinutes(4));
+        // Had its delay been dropped, a sweep would have found it, and added a second.
+        Assert.Equal(240, (site.Now - begin).TotalSeconds, tolerance: 0.2);
     });
 
     [Fact]

@@ -87,7 +87,7 @@ public sealed class SharedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixture
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => _reads.ListAsync(_client, "/a", latest: true, default));
 
         await struck;
-        Assert.Single((await SharedReads.AgainAsync(token => _reads.ListAsync(_client, "/a", latest: true, token), default))!.Names);
+        Assert.Single((await ListAgainAsync(latest: true))!.Names);
     }
 
     [Fact]
@@ -95,7 +95,22 @@ public sealed class SharedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixture
     {
         await zooKeeper.Server.KillSessionAsync(_client);
 
-        await Assert.ThrowsAsync<SessionEndedException>(() => SharedReads.AgainAsync(
-            token => _reads.ListAsync(_client, "/a", latest: false, token), default));
+        await Assert.ThrowsAsync<SessionEndedException>(() => ListAgainAsync(latest: false));
+    }
+
+    /// <summary>Repeats a read across reconnections, until it is answered.</summary>
+    private async Task<DirectoryListing?> ListAgainAsync(bool latest)
+    {
+        while (true)
+        {
+            try
+            {
+                return await _reads.ListAsync(_client, "/a", latest, default);
+            }
+            catch (OutcomeUnknownException)
+            {
+                // The client is reconnecting, and the next request waits for that.
+            }
+        }
     }
 }

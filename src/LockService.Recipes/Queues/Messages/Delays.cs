@@ -134,24 +134,22 @@ internal sealed class Delays : IAsyncDisposable
         }
 
         HashSet<(string Path, int Version)> over = [];
-        try
+        foreach ((string Path, int Version)[] some in delays.Chunk(ReadAtOnce).TakeWhile(_ => !_alarm.Stopping.IsCancellationRequested))
         {
-            foreach ((string Path, int Version)[] some in delays.Chunk(ReadAtOnce))
+            try
             {
                 // The latest: a server that lags behind may not have a new node yet.
                 NodeData?[] nodes = await _services.Store.ReadAsync(
                     (client, token) => _services.Reads.GetDataAsync(client, Array.ConvertAll(some, delay => delay.Path), latest: true, token), _alarm.Stopping).ConfigureAwait(false);
                 over.UnionWith(some.Where((delay, i) => nodes[i]?.Stat.Version != delay.Version));
             }
+            catch (Exception e) when (e is CoordinationException or ZooKeeperException or OperationCanceledException)
+            {
+                BackgroundFailure.Tell(_logger, LogLevel.Debug, "Some delays could not be looked at, and are kept", e.Message);
+            }
         }
-        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
-        {
-            BackgroundFailure.Tell(_logger, LogLevel.Debug, "Not all delays could be looked at", e.Message);
-        }
-        finally
-        {
-            Drop(over, delays.Length - over.Count);
-        }
+
+        Drop(over, delays.Length - over.Count);
     }
 
     private void Drop(HashSet<(string Path, int Version)> over, int kept)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using LockService.Recipes.Store;
 
 namespace LockService.Recipes.Queueing;
 
@@ -131,17 +132,7 @@ internal sealed record DeliveryRecord
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, DeliveryRecordJson.Default.DeliveryRecord);
 
     /// <summary>Null if the data is not ours.</summary>
-    internal static DeliveryRecord? Parse(ReadOnlyMemory<byte> data)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(data.Span, DeliveryRecordJson.Default.DeliveryRecord);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    internal static DeliveryRecord? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, DeliveryRecordJson.Default.DeliveryRecord);
 
     /// <summary>Hides the secret from logs.</summary>
     public override string ToString() => $"delivery {DeliveryCount}, {State}";
