@@ -62,7 +62,8 @@ internal sealed class TaggedCreation<T>(T value, long version) : IResult, IEndpo
         return JsonAnswer.WriteAsync(httpContext.Response, StatusCodes.Status201Created, value);
     }
 
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => JsonAnswer.Describe<T>(builder, StatusCodes.Status201Created);
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        JsonAnswer.Describe<T>(builder, StatusCodes.Status201Created);
 }
 
 /// <summary>Tells the document of a header of successful answers.</summary>

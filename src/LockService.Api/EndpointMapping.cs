@@ -17,17 +17,23 @@ internal static class EndpointMapping
     private static readonly string[] s_delete = [HttpMethods.Delete];
 
     /// <summary>Maps what can be read: GET, and HEAD with the same answer but for its body.</summary>
-    internal static RouteHandlerBuilder MapRead(this IEndpointRouteBuilder routes, string pattern, Delegate handler) => routes.Map(pattern, s_read, handler);
+    internal static RouteHandlerBuilder MapRead(this IEndpointRouteBuilder routes, string pattern, Delegate handler) =>
+        routes.Map(pattern, s_read, handler);
 
-    internal static RouteHandlerBuilder MapGet(this IEndpointRouteBuilder routes, string pattern, Delegate handler) => routes.Map(pattern, s_get, handler);
+    internal static RouteHandlerBuilder MapGet(this IEndpointRouteBuilder routes, string pattern, Delegate handler) =>
+        routes.Map(pattern, s_get, handler);
 
-    internal static RouteHandlerBuilder MapPost(this IEndpointRouteBuilder routes, string pattern, Delegate handler) => routes.Map(pattern, s_post, handler);
+    internal static RouteHandlerBuilder MapPost(this IEndpointRouteBuilder routes, string pattern, Delegate handler) =>
+        routes.Map(pattern, s_post, handler);
 
-    internal static RouteHandlerBuilder MapPut(this IEndpointRouteBuilder routes, string pattern, Delegate handler) => routes.Map(pattern, s_put, handler);
+    internal static RouteHandlerBuilder MapPut(this IEndpointRouteBuilder routes, string pattern, Delegate handler) =>
+        routes.Map(pattern, s_put, handler);
 
-    internal static RouteHandlerBuilder MapPatch(this IEndpointRouteBuilder routes, string pattern, Delegate handler) => routes.Map(pattern, s_patch, handler);
+    internal static RouteHandlerBuilder MapPatch(this IEndpointRouteBuilder routes, string pattern, Delegate handler) =>
+        routes.Map(pattern, s_patch, handler);
 
-    internal static RouteHandlerBuilder MapDelete(this IEndpointRouteBuilder routes, string pattern, Delegate handler) => routes.Map(pattern, s_delete, handler);
+    internal static RouteHandlerBuilder MapDelete(this IEndpointRouteBuilder routes, string pattern, Delegate handler) =>
+        routes.Map(pattern, s_delete, handler);
 
     private static RouteHandlerBuilder Map(this IEndpointRouteBuilder routes, string pattern, string[] methods, Delegate handler) =>
         RouteHandlerServices.Map(routes, pattern, handler, methods, InferMetadata, static (handler, options, metadata) =>
@@ -45,7 +51,10 @@ internal static class EndpointMapping
             Populate(parameter.ParameterType, typeof(IEndpointParameterMetadataProvider), parameter, endpoint);
         }
 
-        Type result = handler.ReturnType.IsGenericType && handler.ReturnType.IsAssignableTo(typeof(Task)) ? handler.ReturnType.GenericTypeArguments[0] : handler.ReturnType;
+        Type result =
+            handler.ReturnType.IsGenericType && handler.ReturnType.IsAssignableTo(typeof(Task))
+                ? handler.ReturnType.GenericTypeArguments[0]
+                : handler.ReturnType;
         Populate(result, typeof(IEndpointMetadataProvider), handler, endpoint);
         return new RequestDelegateMetadataResult { EndpointMetadata = [.. endpoint.Metadata] };
     }

@@ -17,7 +17,8 @@ namespace LockService.Api;
 /// <see cref="StoreUnavailableException"/>, and is then asked again.
 /// </param>
 internal sealed class EventStream(IDisposable source, Func<TimeSpan, CancellationToken, Task<IReadOnlyList<SentEvent>?>> next)
-    : IResult, IEndpointMetadataProvider
+    : IResult,
+        IEndpointMetadataProvider
 {
     internal const string ContentType = "text/event-stream";
 

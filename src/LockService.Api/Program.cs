@@ -31,7 +31,12 @@ using LockService.Recipes;
 WebApplication app;
 try
 {
-    if (BackupCommand.TryRun(args) || NewKeyCommand.TryRun(args) || await HealthCommand.TryRunAsync(args) || await CheckCommand.TryRunAsync(args))
+    if (
+        BackupCommand.TryRun(args)
+        || NewKeyCommand.TryRun(args)
+        || await HealthCommand.TryRunAsync(args)
+        || await CheckCommand.TryRunAsync(args)
+    )
     {
         return 0;
     }

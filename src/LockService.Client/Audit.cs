@@ -19,8 +19,14 @@ public class Audit
     {
         filter ??= new AuditFilter();
         string path = ResourcePath.WithQuery(
-            "/v1/audit", ("kind", filter.Kind), ("name", filter.Name), ("principal", filter.Principal), ("since", filter.Since?.ToString("O")), ("until", filter.Until?.ToString("O")),
-            ("limit", $"{filter.Limit}"));
+            "/v1/audit",
+            ("kind", filter.Kind),
+            ("name", filter.Name),
+            ("principal", filter.Principal),
+            ("since", filter.Since?.ToString("O")),
+            ("until", filter.Until?.ToString("O")),
+            ("limit", $"{filter.Limit}")
+        );
         return (await _calls.ReadAsync<AuditReply>(path, cancellation).ConfigureAwait(false)).Items;
     }
 }

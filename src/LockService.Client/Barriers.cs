@@ -40,7 +40,12 @@ public class Barriers
     /// <param name="prefix">What their names begin with.</param>
     /// <param name="cancellation">Stops reading.</param>
     public virtual ResourceList<WaitingBarrierReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<BarrierListReply, WaitingBarrierReply>("/v1/barriers", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+        _calls.ListAsync<BarrierListReply, WaitingBarrierReply>(
+            "/v1/barriers",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellation
+        );
 
     /// <summary>Lets all go on who wait, although others are missing: for operators.</summary>
     /// <param name="name">The barrier.</param>
@@ -57,15 +62,24 @@ public class Barriers
         EndAsync(HttpMethod.Delete, ResourcePath.Of("barriers", name), reason, cancellation);
 
     /// <summary>Follows the barrier, over all interruptions, until the reader stops.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<BarrierReply, BarrierEventReply>> FollowAsync(string name, CancellationToken cancellation = default) =>
-        _events.FollowAsync<BarrierReply, BarrierEventReply>($"{ResourcePath.Of("barriers", name)}/events", cancellation);
+    public virtual IAsyncEnumerable<ServiceEvent<BarrierReply, BarrierEventReply>> FollowAsync(
+        string name,
+        CancellationToken cancellation = default
+    ) => _events.FollowAsync<BarrierReply, BarrierEventReply>($"{ResourcePath.Of("barriers", name)}/events", cancellation);
 
     private Task<Answer> SendAsync(string name, ArriveRequest request, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(request);
-        return _calls.SendAsync(Call.Post($"{ResourcePath.Of("barriers", name)}/arrive", request, TimeSpan.FromMilliseconds(request.WaitMs)), cancellation);
+        return _calls.SendAsync(
+            Call.Post($"{ResourcePath.Of("barriers", name)}/arrive", request, TimeSpan.FromMilliseconds(request.WaitMs)),
+            cancellation
+        );
     }
 
     private async Task EndAsync(HttpMethod method, string path, string? reason, CancellationToken cancellation) =>
-        (await _calls.SendAsync(Call.Change(method, ResourcePath.WithQuery(path, ("reason", reason))), cancellation).ConfigureAwait(false)).ThrowIfRefused();
+        (
+            await _calls
+                .SendAsync(Call.Change(method, ResourcePath.WithQuery(path, ("reason", reason))), cancellation)
+                .ConfigureAwait(false)
+        ).ThrowIfRefused();
 }

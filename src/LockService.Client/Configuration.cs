@@ -28,33 +28,53 @@ public class Configuration
     /// <returns>Null if the key was not as the condition says.</returns>
     /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
     public virtual async Task<ConfigReply?> TryPutAsync(
-        string key, byte[] body, string? condition = null, string? contentType = null, string? comment = null, CancellationToken cancellation = default)
+        string key,
+        byte[] body,
+        string? condition = null,
+        string? contentType = null,
+        string? comment = null,
+        CancellationToken cancellation = default
+    )
     {
         Call call = Call.Change(HttpMethod.Put, ResourcePath.WithQuery(ResourcePath.Of("config", key), ("comment", comment))) with
         {
             Body = body,
             ContentType = contentType,
-            Header = condition switch { null => null, "" => ("If-None-Match", "*"), _ => ("If-Match", condition) },
+            Header = condition switch
+            {
+                null => null,
+                "" => ("If-None-Match", "*"),
+                _ => ("If-Match", condition),
+            },
         };
         Answer answer = await _calls.SendAsync(call, cancellation).ConfigureAwait(false);
         return answer.IsUnless(ErrorCodes.PreconditionFailed) ? answer.Read<ConfigReply>() : null;
     }
 
     /// <summary>A key's body; null if there is no such key.</summary>
-    public virtual Task<ConfigBody?> FindAsync(string key, CancellationToken cancellation = default) => ReadAsync(ResourcePath.Of("config", key), cancellation);
+    public virtual Task<ConfigBody?> FindAsync(string key, CancellationToken cancellation = default) =>
+        ReadAsync(ResourcePath.Of("config", key), cancellation);
 
     /// <summary>The body of an earlier version; null if it is not kept. Its tag fits no change.</summary>
     public virtual Task<ConfigBody?> FindVersionAsync(string key, long version, CancellationToken cancellation = default) =>
         ReadAsync(ResourcePath.WithQuery(ResourcePath.Of("config", key), ("version", $"{version}")), cancellation);
 
     /// <summary>Follows a key until the reader stops: its body as it is, and then each other one; null while there is none. One that lasts for a moment only may be left out.</summary>
-    public virtual async IAsyncEnumerable<ConfigBody?> FollowAsync(string key, [EnumeratorCancellation] CancellationToken cancellation = default)
+    public virtual async IAsyncEnumerable<ConfigBody?> FollowAsync(
+        string key,
+        [EnumeratorCancellation] CancellationToken cancellation = default
+    )
     {
         ConfigBody? known = null;
         for (TimeSpan wait = TimeSpan.Zero; ; wait = s_wait)
         {
-            Call call = Call.Get(ResourcePath.WithQuery(ResourcePath.Of("config", key), ("waitMs", $"{(long)wait.TotalMilliseconds}")), wait);
-            Answer answer = await _calls.SendAsync(known is null ? call : call with { Header = ("If-None-Match", known.Tag) }, cancellation).ConfigureAwait(false);
+            Call call = Call.Get(
+                ResourcePath.WithQuery(ResourcePath.Of("config", key), ("waitMs", $"{(long)wait.TotalMilliseconds}")),
+                wait
+            );
+            Answer answer = await _calls
+                .SendAsync(known is null ? call : call with { Header = ("If-None-Match", known.Tag) }, cancellation)
+                .ConfigureAwait(false);
             if (answer.Problem?.Status == (int)HttpStatusCode.NotModified)
             {
                 continue;
@@ -80,10 +100,17 @@ public class Configuration
     /// <param name="reason">Why, for the service's log.</param>
     /// <param name="cancellation">Stops waiting for the answer.</param>
     /// <exception cref="LockServiceException">It is not kept; or the service refused, or was away for too long.</exception>
-    public virtual async Task<ConfigReply> RollBackAsync(string key, long version, string? reason = null, CancellationToken cancellation = default)
+    public virtual async Task<ConfigReply> RollBackAsync(
+        string key,
+        long version,
+        string? reason = null,
+        CancellationToken cancellation = default
+    )
     {
         string path = ResourcePath.WithQuery($"{ResourcePath.Of("config", key)}/rollback", ("reason", reason));
-        return (await _calls.SendAsync(Call.Post(path, new RollbackRequest { Version = version }), cancellation).ConfigureAwait(false)).Read<ConfigReply>();
+        return (
+            await _calls.SendAsync(Call.Post(path, new RollbackRequest { Version = version }), cancellation).ConfigureAwait(false)
+        ).Read<ConfigReply>();
     }
 
     /// <summary>Removes a key with its history.</summary>
@@ -95,8 +122,17 @@ public class Configuration
     /// <param name="prefix">What their names begin with.</param>
     /// <param name="withValues">Whether each comes with its body.</param>
     /// <param name="cancellation">Stops reading.</param>
-    public virtual ResourceList<ConfigItem> ListAsync(string prefix = "", bool withValues = false, CancellationToken cancellation = default) =>
-        _calls.ListAsync<ConfigListReply, ConfigItem>(withValues ? "/v1/config?values=true" : "/v1/config", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+    public virtual ResourceList<ConfigItem> ListAsync(
+        string prefix = "",
+        bool withValues = false,
+        CancellationToken cancellation = default
+    ) =>
+        _calls.ListAsync<ConfigListReply, ConfigItem>(
+            withValues ? "/v1/config?values=true" : "/v1/config",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellation
+        );
 
     private async Task<ConfigBody?> ReadAsync(string path, CancellationToken cancellation)
     {

@@ -16,7 +16,11 @@ public class Counters
     /// <summary>Adds to a counter, which is made if it does not exist.</summary>
     /// <returns>The value after it, and the one before it.</returns>
     /// <exception cref="LockServiceException">It would leave its bounds; or the service refused, or was away for too long.</exception>
-    public virtual async Task<IncrementReply> IncrementAsync(string name, IncrementRequest? request = null, CancellationToken cancellation = default)
+    public virtual async Task<IncrementReply> IncrementAsync(
+        string name,
+        IncrementRequest? request = null,
+        CancellationToken cancellation = default
+    )
     {
         Call call = Call.Post($"{ResourcePath.Of("counters", name)}/increment", request ?? new IncrementRequest());
         return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<IncrementReply>();
@@ -31,7 +35,8 @@ public class Counters
 
     /// <summary>Removes a counter.</summary>
     /// <returns>False if there was none.</returns>
-    public virtual Task<bool> RemoveAsync(string name, CancellationToken cancellation = default) => _calls.RemoveAsync(ResourcePath.Of("counters", name), cancellation);
+    public virtual Task<bool> RemoveAsync(string name, CancellationToken cancellation = default) =>
+        _calls.RemoveAsync(ResourcePath.Of("counters", name), cancellation);
 
     /// <summary>The counter; null if there is none.</summary>
     public virtual Task<CounterReply?> FindAsync(string name, CancellationToken cancellation = default) =>
@@ -41,5 +46,10 @@ public class Counters
     /// <param name="prefix">What their names begin with.</param>
     /// <param name="cancellation">Stops reading.</param>
     public virtual ResourceList<CounterReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<CounterListReply, CounterReply>("/v1/counters", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+        _calls.ListAsync<CounterListReply, CounterReply>(
+            "/v1/counters",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellation
+        );
 }

@@ -10,7 +10,9 @@ namespace LockService.Client;
 /// <param name="client">The client that holds them.</param>
 /// <param name="ttl">How long others wait for a lock whose holder has crashed; 30 s if left out. Living holders renew theirs.</param>
 public sealed class DistributedLockProvider(LockServiceClient client, TimeSpan? ttl = null)
-    : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
+    : IDistributedLockProvider,
+        IDistributedReaderWriterLockProvider,
+        IDistributedSemaphoreProvider
 {
     private readonly TimeSpan _ttl = ttl ?? TimeSpan.FromSeconds(30);
 
@@ -21,5 +23,6 @@ public sealed class DistributedLockProvider(LockServiceClient client, TimeSpan? 
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) => new ServiceReaderWriterLock(client.Locks, name, _ttl);
 
     /// <inheritdoc/>
-    public IDistributedSemaphore CreateSemaphore(string name, int maxCount) => new ServiceSemaphore(client.Semaphores, name, maxCount, _ttl);
+    public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>
+        new ServiceSemaphore(client.Semaphores, name, maxCount, _ttl);
 }

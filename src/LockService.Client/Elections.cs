@@ -14,7 +14,8 @@ public class Elections
     /// <summary>For tests that replace the methods.</summary>
     protected Elections() { }
 
-    internal Elections(ServiceCaller calls, LeaseService leases, EventStream events) => (_calls, _leases, _events) = (calls, leases, events);
+    internal Elections(ServiceCaller calls, LeaseService leases, EventStream events) =>
+        (_calls, _leases, _events) = (calls, leases, events);
 
     /// <summary>Stands in an election, and leads at once or within <see cref="LeaseOptions.Wait"/>, first come, first served.</summary>
     /// <param name="name">The election.</param>
@@ -25,8 +26,12 @@ public class Elections
     /// <exception cref="LockServiceException">
     /// Another one led for all that time: then <see cref="LockServiceException.Problem"/> is a <see cref="NotElectedProblem"/>. Or the service refused, or was away for too long.
     /// </exception>
-    public virtual async Task<LeadHandle> LeadAsync(string name, string candidate, CandidateOptions? options = null, CancellationToken cancellation = default) =>
-        (await LeadAsync(name, candidate, options ?? new CandidateOptions(), refusal: null, cancellation).ConfigureAwait(false))!;
+    public virtual async Task<LeadHandle> LeadAsync(
+        string name,
+        string candidate,
+        CandidateOptions? options = null,
+        CancellationToken cancellation = default
+    ) => (await LeadAsync(name, candidate, options ?? new CandidateOptions(), refusal: null, cancellation).ConfigureAwait(false))!;
 
     /// <summary>Stands in an election, and leads at once or within <see cref="LeaseOptions.Wait"/>, first come, first served.</summary>
     /// <param name="name">The election.</param>
@@ -35,8 +40,12 @@ public class Elections
     /// <param name="cancellation">Stands no longer.</param>
     /// <returns>Leadership, held until the handle is disposed; null if another one led for all that time.</returns>
     /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
-    public virtual Task<LeadHandle?> TryLeadAsync(string name, string candidate, CandidateOptions? options = null, CancellationToken cancellation = default) =>
-        LeadAsync(name, candidate, options ?? new CandidateOptions(), ElectionErrorCodes.NotElected, cancellation);
+    public virtual Task<LeadHandle?> TryLeadAsync(
+        string name,
+        string candidate,
+        CandidateOptions? options = null,
+        CancellationToken cancellation = default
+    ) => LeadAsync(name, candidate, options ?? new CandidateOptions(), ElectionErrorCodes.NotElected, cancellation);
 
     /// <summary>Who leads and who stands.</summary>
     public virtual Task<ElectionReply> GetAsync(string name, CancellationToken cancellation = default) =>
@@ -47,15 +56,32 @@ public class Elections
     /// <param name="after">The term that is known; 0 for any leader.</param>
     /// <param name="wait">10 minutes at most.</param>
     /// <param name="cancellation">Stops waiting.</param>
-    public virtual Task<ElectionReply> WaitForLeaderAsync(string name, long after, TimeSpan wait, CancellationToken cancellation = default) =>
+    public virtual Task<ElectionReply> WaitForLeaderAsync(
+        string name,
+        long after,
+        TimeSpan wait,
+        CancellationToken cancellation = default
+    ) =>
         _calls.ReadAsync<ElectionReply>(
-            ResourcePath.WithQuery(ResourcePath.Of("elections", name), ("after", $"{after}"), ("waitMs", $"{(long)wait.TotalMilliseconds}")), cancellation, wait);
+            ResourcePath.WithQuery(
+                ResourcePath.Of("elections", name),
+                ("after", $"{after}"),
+                ("waitMs", $"{(long)wait.TotalMilliseconds}")
+            ),
+            cancellation,
+            wait
+        );
 
     /// <summary>The elections that have a leader, by name.</summary>
     /// <param name="prefix">What their names begin with.</param>
     /// <param name="cancellation">Stops reading.</param>
     public virtual ResourceList<ElectionReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<ElectionListReply, ElectionReply>("/v1/elections", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+        _calls.ListAsync<ElectionListReply, ElectionReply>(
+            "/v1/elections",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellation
+        );
 
     /// <summary>Ends the present leader's lease, who learns it with their next renewal. The next candidate leads.</summary>
     /// <param name="name">The election.</param>
@@ -68,26 +94,38 @@ public class Elections
     }
 
     /// <summary>Follows the election, over all interruptions, until the reader stops.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<ElectionReply, ElectionEventReply>> FollowAsync(string name, CancellationToken cancellation = default) =>
-        _events.FollowAsync<ElectionReply, ElectionEventReply>($"{ResourcePath.Of("elections", name)}/events", cancellation);
+    public virtual IAsyncEnumerable<ServiceEvent<ElectionReply, ElectionEventReply>> FollowAsync(
+        string name,
+        CancellationToken cancellation = default
+    ) => _events.FollowAsync<ElectionReply, ElectionEventReply>($"{ResourcePath.Of("elections", name)}/events", cancellation);
 
-    private async Task<LeadHandle?> LeadAsync(string name, string candidate, CandidateOptions options, string? refusal, CancellationToken cancellation)
+    private async Task<LeadHandle?> LeadAsync(
+        string name,
+        string candidate,
+        CandidateOptions options,
+        string? refusal,
+        CancellationToken cancellation
+    )
     {
-        CampaignRequest Request(long waitMs) => new()
-        {
-            Candidate = candidate,
-            Value = options.Value,
-            WaitMs = waitMs,
-            Priority = options.Priority,
-            TtlMs = (long)options.Ttl.TotalMilliseconds,
-        };
-        Granted<LeadershipReply>? granted = await _leases.AcquireAsync<CampaignRequest, LeadershipReply>(
-            $"{ResourcePath.Of("elections", name)}/campaign",
-            Request,
-            reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-            refusal,
-            options,
-            cancellation).ConfigureAwait(false);
+        CampaignRequest Request(long waitMs) =>
+            new()
+            {
+                Candidate = candidate,
+                Value = options.Value,
+                WaitMs = waitMs,
+                Priority = options.Priority,
+                TtlMs = (long)options.Ttl.TotalMilliseconds,
+            };
+        Granted<LeadershipReply>? granted = await _leases
+            .AcquireAsync<CampaignRequest, LeadershipReply>(
+                $"{ResourcePath.Of("elections", name)}/campaign",
+                Request,
+                reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
+                refusal,
+                options,
+                cancellation
+            )
+            .ConfigureAwait(false);
         return granted is null ? null : new LeadHandle(_leases, granted, options.Ttl);
     }
 }
@@ -111,9 +149,7 @@ public class LeadHandle : LeaseHandle
     /// <param name="term">Its term.</param>
     /// <param name="lost">Makes it lost.</param>
     public LeadHandle(long term, CancellationToken lost = default)
-        : base(term, lost)
-    {
-    }
+        : base(term, lost) { }
 
     /// <summary>Rises with every leader. Hand it to everybody who takes this leader's commands, so that they refuse those of earlier ones.</summary>
     public long Term => FencingToken;

@@ -24,18 +24,31 @@ public class Groups
     /// <param name="cancellation">Stops trying.</param>
     /// <returns>The membership, which lasts until the handle is disposed.</returns>
     /// <exception cref="LockServiceException">The group is full; or the service refused, or was away for too long.</exception>
-    public virtual async Task<MemberHandle> JoinAsync(string name, string member, MemberOptions? options = null, CancellationToken cancellation = default)
+    public virtual async Task<MemberHandle> JoinAsync(
+        string name,
+        string member,
+        MemberOptions? options = null,
+        CancellationToken cancellation = default
+    )
     {
         options ??= new MemberOptions();
-        JoinRequest Request(long waitMs) => new()
-        {
-            Member = member,
-            Data = options.Data,
-            Weight = options.Weight,
-            TtlMs = (long)options.Ttl.TotalMilliseconds,
-        };
-        Granted<MemberLeaseReply>? granted = await _leases.AcquireAsync<JoinRequest, MemberLeaseReply>(
-            $"{ResourcePath.Of("groups", name)}/join", Request, reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs), null, options, cancellation)
+        JoinRequest Request(long waitMs) =>
+            new()
+            {
+                Member = member,
+                Data = options.Data,
+                Weight = options.Weight,
+                TtlMs = (long)options.Ttl.TotalMilliseconds,
+            };
+        Granted<MemberLeaseReply>? granted = await _leases
+            .AcquireAsync<JoinRequest, MemberLeaseReply>(
+                $"{ResourcePath.Of("groups", name)}/join",
+                Request,
+                reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
+                null,
+                options,
+                cancellation
+            )
             .ConfigureAwait(false);
         return new MemberHandle(_leases, granted!, options.Ttl);
     }
@@ -60,8 +73,10 @@ public class Groups
         _calls.RemoveAsync(ResourcePath.WithQuery(ResourcePath.Of("groups", name), ("member", member), ("reason", reason)), cancellation);
 
     /// <summary>Follows the group, over all interruptions, until the reader stops.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<GroupReply, GroupEventReply>> FollowAsync(string name, CancellationToken cancellation = default) =>
-        _events.FollowAsync<GroupReply, GroupEventReply>($"{ResourcePath.Of("groups", name)}/events", cancellation);
+    public virtual IAsyncEnumerable<ServiceEvent<GroupReply, GroupEventReply>> FollowAsync(
+        string name,
+        CancellationToken cancellation = default
+    ) => _events.FollowAsync<GroupReply, GroupEventReply>($"{ResourcePath.Of("groups", name)}/events", cancellation);
 }
 
 /// <summary>How to be a member.</summary>
@@ -86,9 +101,7 @@ public class MemberHandle : LeaseHandle
     /// <param name="fencingToken">Its token.</param>
     /// <param name="lost">Makes it lost.</param>
     public MemberHandle(long fencingToken, CancellationToken lost = default)
-        : base(fencingToken, lost)
-    {
-    }
+        : base(fencingToken, lost) { }
 
     /// <summary>
     /// Shares work with the other members until it is cancelled or the membership is lost: each partition is one member's at a time. When one is to go to another member,
@@ -102,9 +115,15 @@ public class MemberHandle : LeaseHandle
     /// <param name="cancellation">Ends the work. The partitions go to others when the membership ends.</param>
     /// <exception cref="LeaseLostException">The membership is lost. All work has ended.</exception>
     /// <exception cref="LockServiceException">Other members divide the work in another way; or the service refused, or was away for too long.</exception>
-    public virtual async Task ShareWorkAsync(int partitions, Func<AssignedPartition, CancellationToken, Task> work, CancellationToken cancellation = default)
+    public virtual async Task ShareWorkAsync(
+        int partitions,
+        Func<AssignedPartition, CancellationToken, Task> work,
+        CancellationToken cancellation = default
+    )
     {
-        await new PartitionWorker(Leases.Calls, $"{_path}/assignment", Lease, partitions, work).RunAsync(cancellation).ConfigureAwait(false);
+        await new PartitionWorker(Leases.Calls, $"{_path}/assignment", Lease, partitions, work)
+            .RunAsync(cancellation)
+            .ConfigureAwait(false);
         // Callers may keep nothing but this task.
         GC.KeepAlive(this);
     }

@@ -26,7 +26,13 @@ public abstract class LeaseHandle : IAsyncDisposable
     private protected LeaseHandle(long fencingToken, CancellationToken lost)
     {
         FencingToken = fencingToken;
-        Lease = new Lease("", LeaseClock.Instance.GetTimestamp(), TimeSpan.FromMilliseconds(LeaseLimits.MaxTtlMs), TimeSpan.Zero, LeaseClock.Instance);
+        Lease = new Lease(
+            "",
+            LeaseClock.Instance.GetTimestamp(),
+            TimeSpan.FromMilliseconds(LeaseLimits.MaxTtlMs),
+            TimeSpan.Zero,
+            LeaseClock.Instance
+        );
         lost.UnsafeRegister(static lease => ((Lease)lease!).End(), Lease);
     }
 
@@ -55,7 +61,8 @@ public abstract class LeaseHandle : IAsyncDisposable
     internal Lease Lease { get; }
 
     /// <exception cref="NotSupportedException">The handle is a test's own.</exception>
-    private protected LeaseService Leases => _leases ?? throw new NotSupportedException("No service knows of this handle. Override what your test calls.");
+    private protected LeaseService Leases =>
+        _leases ?? throw new NotSupportedException("No service knows of this handle. Override what your test calls.");
 
     /// <summary>Makes sure that it is held.</summary>
     /// <exception cref="LeaseLostException">It is not.</exception>

@@ -25,7 +25,13 @@ public static class LockServiceConfiguration
     /// </param>
     /// <exception cref="LockServiceException">When it is built: the service refuses, or is away for too long.</exception>
     public static IConfigurationBuilder AddLockService(
-        this IConfigurationBuilder builder, string prefix, LockServiceOptions? options = null, bool optional = false, string? savedTo = null, Action<Exception>? onError = null)
+        this IConfigurationBuilder builder,
+        string prefix,
+        LockServiceOptions? options = null,
+        bool optional = false,
+        string? savedTo = null,
+        Action<Exception>? onError = null
+    )
     {
         ArgumentNullException.ThrowIfNull(builder);
         return builder.Add(new ServiceSource(prefix, options ?? new LockServiceOptions(), optional, savedTo, onError ?? WriteError));
@@ -33,7 +39,8 @@ public static class LockServiceConfiguration
 
     private static void WriteError(Exception failure) => Console.Error.WriteLine($"Configuration of LockService: {failure.Message}");
 
-    private sealed class ServiceSource(string prefix, LockServiceOptions options, bool optional, string? savedTo, Action<Exception> onError) : IConfigurationSource
+    private sealed class ServiceSource(string prefix, LockServiceOptions options, bool optional, string? savedTo, Action<Exception> onError)
+        : IConfigurationSource
     {
         public IConfigurationProvider Build(IConfigurationBuilder builder)
         {

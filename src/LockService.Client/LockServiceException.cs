@@ -22,9 +22,16 @@ public sealed class LockServiceException(Problem problem) : Exception($"{problem
     /// <summary>Whether it passes by itself: the same call may succeed later.</summary>
     public bool IsPassing => Passes(problem);
 
-    internal static bool Passes(Problem problem) => problem.Code is Unreachable or ErrorCodes.IdempotencyInProgress
-        || (problem.Code != RateLimitErrorCodes.RateLimited
-            && (HttpStatusCode)problem.Status is HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout);
+    internal static bool Passes(Problem problem) =>
+        problem.Code is Unreachable or ErrorCodes.IdempotencyInProgress
+        || (
+            problem.Code != RateLimitErrorCodes.RateLimited
+            && (HttpStatusCode)problem.Status
+                is HttpStatusCode.TooManyRequests
+                    or HttpStatusCode.BadGateway
+                    or HttpStatusCode.ServiceUnavailable
+                    or HttpStatusCode.GatewayTimeout
+        );
 }
 
 /// <summary>What was held may belong to somebody else by now: stop, and write nothing more.</summary>

@@ -12,6 +12,8 @@ public sealed class LockServiceHealthCheck(LockServiceClient client) : IHealthCh
     {
         ArgumentNullException.ThrowIfNull(context);
         Answer answer = await client.Calls.SendOnceAsync(Call.Get("/readyz"), cancellationToken).ConfigureAwait(false);
-        return answer.Problem is null ? HealthCheckResult.Healthy() : new HealthCheckResult(context.Registration.FailureStatus, answer.Problem.Detail);
+        return answer.Problem is null
+            ? HealthCheckResult.Healthy()
+            : new HealthCheckResult(context.Registration.FailureStatus, answer.Problem.Detail);
     }
 }

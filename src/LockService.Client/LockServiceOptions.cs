@@ -51,7 +51,9 @@ public sealed record LockServiceOptions
     }
 
     private static string ReadKey(string file) =>
-        File.ReadLines(file).FirstOrDefault()?.Trim() is { Length: > 0 } key ? key : throw new ArgumentException($"The first line of '{file}' has no key.");
+        File.ReadLines(file).FirstOrDefault()?.Trim() is { Length: > 0 } key
+            ? key
+            : throw new ArgumentException($"The first line of '{file}' has no key.");
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

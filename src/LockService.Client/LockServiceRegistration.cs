@@ -23,7 +23,11 @@ public static class LockServiceRegistration
     {
         services.AddOptions<LockServiceOptions>().Configure(configure ?? (_ => { }));
         // One handler lasts as long as the client, and renews its connections itself. Renewals would fill the program's log.
-        services.AddHttpClient(HttpClientName).ConfigurePrimaryHttpMessageHandler(ServiceCaller.NewHandler).SetHandlerLifetime(Timeout.InfiniteTimeSpan).RemoveAllLoggers();
+        services
+            .AddHttpClient(HttpClientName)
+            .ConfigurePrimaryHttpMessageHandler(ServiceCaller.NewHandler)
+            .SetHandlerLifetime(Timeout.InfiniteTimeSpan)
+            .RemoveAllLoggers();
         services.TryAddSingleton(NewClient);
         AddPart(services, client => client.Locks);
         AddPart(services, client => client.Semaphores);
@@ -52,7 +56,8 @@ public static class LockServiceRegistration
     private static LockServiceClient NewClient(IServiceProvider provider)
     {
         LockServiceOptions options = provider.GetRequiredService<IOptions<LockServiceOptions>>().Value;
-        HttpMessageHandler handler = options.Handler ?? provider.GetRequiredService<IHttpMessageHandlerFactory>().CreateHandler(HttpClientName);
+        HttpMessageHandler handler = options.Handler
+            ?? provider.GetRequiredService<IHttpMessageHandlerFactory>().CreateHandler(HttpClientName);
         return new LockServiceClient(options with { Handler = handler }, provider.GetService<ILogger<LockServiceClient>>());
     }
 }

@@ -23,8 +23,11 @@ public class Locks
     /// <exception cref="LockServiceException">
     /// It was not free in time: then <see cref="LockServiceException.Problem"/> is a <see cref="LockHeldProblem"/>. Or the service refused, or was away for too long.
     /// </exception>
-    public virtual async Task<LockHandle> AcquireAsync(string name, LockOptions? options = null, CancellationToken cancellation = default) =>
-        (await AcquireAsync(name, options ?? new LockOptions(), refusal: null, cancellation).ConfigureAwait(false))!;
+    public virtual async Task<LockHandle> AcquireAsync(
+        string name,
+        LockOptions? options = null,
+        CancellationToken cancellation = default
+    ) => (await AcquireAsync(name, options ?? new LockOptions(), refusal: null, cancellation).ConfigureAwait(false))!;
 
     /// <summary>Gets the lock, at once or within <see cref="LeaseOptions.Wait"/>, first come, first served.</summary>
     /// <returns>The lock, held until the handle is disposed; null if it was not free in time.</returns>
@@ -38,20 +41,33 @@ public class Locks
     /// <param name="cancellation">Stops waiting.</param>
     /// <returns>Null if they were not all free in time.</returns>
     /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
-    public virtual async Task<LockHandle?> TryAcquireAllAsync(IReadOnlyList<string> names, LockOptions? options = null, CancellationToken cancellation = default)
+    public virtual async Task<LockHandle?> TryAcquireAllAsync(
+        IReadOnlyList<string> names,
+        LockOptions? options = null,
+        CancellationToken cancellation = default
+    )
     {
         options ??= new LockOptions();
-        MultiAcquireRequest Request(long waitMs) => new()
-        {
-            Locks = [.. names.Select(name => new LockToAcquire { Name = name, Mode = options.Mode })],
-            WaitMs = waitMs,
-            TtlMs = (long)options.Ttl.TotalMilliseconds,
-            LockDelayMs = (long)options.LockDelay.TotalMilliseconds,
-            Owner = _owner,
-            Metadata = options.Metadata,
-        };
-        Granted<MultiLeaseReply>? granted = await _leases.AcquireAsync<MultiAcquireRequest, MultiLeaseReply>(
-            "/v1/multilocks/acquire", Request, reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs), LockErrorCodes.Held, options, cancellation).ConfigureAwait(false);
+        MultiAcquireRequest Request(long waitMs) =>
+            new()
+            {
+                Locks = [.. names.Select(name => new LockToAcquire { Name = name, Mode = options.Mode })],
+                WaitMs = waitMs,
+                TtlMs = (long)options.Ttl.TotalMilliseconds,
+                LockDelayMs = (long)options.LockDelay.TotalMilliseconds,
+                Owner = _owner,
+                Metadata = options.Metadata,
+            };
+        Granted<MultiLeaseReply>? granted = await _leases
+            .AcquireAsync<MultiAcquireRequest, MultiLeaseReply>(
+                "/v1/multilocks/acquire",
+                Request,
+                reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
+                LockErrorCodes.Held,
+                options,
+                cancellation
+            )
+            .ConfigureAwait(false);
         return granted is null ? null : new LockHandle(_leases, granted.Lease, granted.Reply.FencingToken, options.Ttl, names);
     }
 
@@ -63,10 +79,16 @@ public class Locks
     /// <param name="prefix">What their names begin with.</param>
     /// <param name="cancellation">Stops reading.</param>
     public virtual ResourceList<HeldLockReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<LockListReply, HeldLockReply>("/v1/locks", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+        _calls.ListAsync<LockListReply, HeldLockReply>(
+            "/v1/locks",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellation
+        );
 
     /// <summary>Who waits for whom, over all locks, and which owners are deadlocked.</summary>
-    public virtual Task<WaitsReply> GetWaitsAsync(CancellationToken cancellation = default) => _calls.ReadAsync<WaitsReply>("/v1/waits", cancellation);
+    public virtual Task<WaitsReply> GetWaitsAsync(CancellationToken cancellation = default) =>
+        _calls.ReadAsync<WaitsReply>("/v1/waits", cancellation);
 
     /// <summary>Takes the lock from all its holders, who learn it with their next renewal.</summary>
     /// <param name="name">The lock.</param>
@@ -82,36 +104,45 @@ public class Locks
     /// <summary>Whether somebody holds the lock with that token at this moment: for resources that ask before they write.</summary>
     public virtual async Task<bool> VerifyAsync(string name, long fencingToken, CancellationToken cancellation = default)
     {
-        Call call = Call.Post($"{ResourcePath.Of("locks", name)}/verify", new VerifyRequest { FencingToken = fencingToken }) with { Key = null };
+        Call call = Call.Post($"{ResourcePath.Of("locks", name)}/verify", new VerifyRequest { FencingToken = fencingToken }) with
+        {
+            Key = null,
+        };
         return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<VerifyReply>().Valid;
     }
 
     /// <summary>Follows the lock, over all interruptions, until the reader stops.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<LockReply, LockEventReply>> FollowAsync(string name, CancellationToken cancellation = default) =>
-        _events.FollowAsync<LockReply, LockEventReply>($"{ResourcePath.Of("locks", name)}/events", cancellation);
+    public virtual IAsyncEnumerable<ServiceEvent<LockReply, LockEventReply>> FollowAsync(
+        string name,
+        CancellationToken cancellation = default
+    ) => _events.FollowAsync<LockReply, LockEventReply>($"{ResourcePath.Of("locks", name)}/events", cancellation);
 
     private async Task<LockHandle?> AcquireAsync(string name, LockOptions options, string? refusal, CancellationToken cancellation)
     {
-        AcquireRequest Request(long waitMs) => new()
-        {
-            WaitMs = waitMs,
-            Priority = options.Priority,
-            Mode = options.Mode,
-            TtlMs = (long)options.Ttl.TotalMilliseconds,
-            LockDelayMs = (long)options.LockDelay.TotalMilliseconds,
-            MaxHoldMs = (long?)options.MaxHold?.TotalMilliseconds,
-            MinHoldMs = (long)options.MinHold.TotalMilliseconds,
-            Owner = _owner,
-            Metadata = options.Metadata,
-        };
-        Granted<LeaseReply>? granted = await _leases.AcquireAsync<AcquireRequest, LeaseReply>(
-            $"{ResourcePath.Of("locks", name)}/acquire",
-            Request,
-            reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-            refusal,
-            options,
-            cancellation,
-            options.MinHold > TimeSpan.Zero ? lease => _leases.ReopenAsync(name, lease) : null).ConfigureAwait(false);
+        AcquireRequest Request(long waitMs) =>
+            new()
+            {
+                WaitMs = waitMs,
+                Priority = options.Priority,
+                Mode = options.Mode,
+                TtlMs = (long)options.Ttl.TotalMilliseconds,
+                LockDelayMs = (long)options.LockDelay.TotalMilliseconds,
+                MaxHoldMs = (long?)options.MaxHold?.TotalMilliseconds,
+                MinHoldMs = (long)options.MinHold.TotalMilliseconds,
+                Owner = _owner,
+                Metadata = options.Metadata,
+            };
+        Granted<LeaseReply>? granted = await _leases
+            .AcquireAsync<AcquireRequest, LeaseReply>(
+                $"{ResourcePath.Of("locks", name)}/acquire",
+                Request,
+                reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
+                refusal,
+                options,
+                cancellation,
+                options.MinHold > TimeSpan.Zero ? lease => _leases.ReopenAsync(name, lease) : null
+            )
+            .ConfigureAwait(false);
         return granted is null ? null : new LockHandle(_leases, granted.Lease, granted.Reply.FencingToken, options.Ttl, [name]);
     }
 }
@@ -184,5 +215,6 @@ public class LockHandle : LeaseHandle
         return Leases.ReopenAsync(name, Lease);
     }
 
-    private string OnlyName => Names is [var name] ? name : throw new InvalidOperationException("This is not for several locks with one lease.");
+    private string OnlyName =>
+        Names is [var name] ? name : throw new InvalidOperationException("This is not for several locks with one lease.");
 }

@@ -25,13 +25,28 @@ public class Once
     /// Another one computes it, and was not ready in time (<see cref="OnceErrorCodes.NotLoaded"/>); or the service refused, or was away for too long.
     /// </exception>
     public virtual async Task<JsonText> GetAsync(
-        string key, Func<CancellationToken, Task<JsonText>> compute, OnceOptions? options = null, CancellationToken cancellation = default)
+        string key,
+        Func<CancellationToken, Task<JsonText>> compute,
+        OnceOptions? options = null,
+        CancellationToken cancellation = default
+    )
     {
         ArgumentNullException.ThrowIfNull(compute);
         options ??= new OnceOptions();
         string path = ResourcePath.Of("once", key);
-        LoadRequest Request(long waitMs) => new() { WaitMs = waitMs, TtlMs = (long)options.Ttl.TotalMilliseconds, Owner = _owner, Metadata = options.Metadata };
-        Granted<OnceReply> granted = (await _leases.AcquireAsync<LoadRequest, OnceReply>(path, Request, TermsOf, refusal: null, options, cancellation, GiveBackAsync).ConfigureAwait(false))!;
+        LoadRequest Request(long waitMs) =>
+            new()
+            {
+                WaitMs = waitMs,
+                TtlMs = (long)options.Ttl.TotalMilliseconds,
+                Owner = _owner,
+                Metadata = options.Metadata,
+            };
+        Granted<OnceReply> granted = (
+            await _leases
+                .AcquireAsync<LoadRequest, OnceReply>(path, Request, TermsOf, refusal: null, options, cancellation, GiveBackAsync)
+                .ConfigureAwait(false)
+        )!;
         if (granted.Reply.Role == OnceRole.Reader)
         {
             granted.Lease.Dispose();
@@ -66,8 +81,15 @@ public class Once
     {
         internal async Task PublishAsync(string path, JsonText value, TimeSpan goodFor, CancellationToken cancellation)
         {
-            var request = new PublishRequest { LeaseId = LeaseId, Value = value, TtlMs = (long)goodFor.TotalMilliseconds };
-            Answer answer = await Leases.Calls.SendAsync(Call.Post(path, request) with { Method = HttpMethod.Put }, cancellation).ConfigureAwait(false);
+            var request = new PublishRequest
+            {
+                LeaseId = LeaseId,
+                Value = value,
+                TtlMs = (long)goodFor.TotalMilliseconds,
+            };
+            Answer answer = await Leases
+                .Calls.SendAsync(Call.Post(path, request) with { Method = HttpMethod.Put }, cancellation)
+                .ConfigureAwait(false);
             if (!answer.IsUnless(ErrorCodes.LeaseLost))
             {
                 throw new LeaseLostException();

@@ -30,7 +30,11 @@ public class Queues
     /// <summary>Puts messages into a queue, all or none, once.</summary>
     /// <returns>Their ids.</returns>
     /// <exception cref="LockServiceException">The queue is full; or the service refused, or was away for too long.</exception>
-    public virtual async Task<IReadOnlyList<string>> EnqueueAsync(string queue, IReadOnlyList<NewMessage> messages, CancellationToken cancellation = default)
+    public virtual async Task<IReadOnlyList<string>> EnqueueAsync(
+        string queue,
+        IReadOnlyList<NewMessage> messages,
+        CancellationToken cancellation = default
+    )
     {
         Call call = Call.Post($"{ResourcePath.Of("queues", queue)}/enqueue", new EnqueueRequest { Messages = messages });
         return (await _calls.SendAsync(call, cancellation).ConfigureAwait(false)).Read<EnqueueReply>().MessageIds!;
@@ -53,12 +57,29 @@ public class Queues
     /// <param name="options">How many at a time, and how long the pauses are.</param>
     /// <param name="cancellation">Ends the work: no further message is taken.</param>
     /// <exception cref="LockServiceException">The service refuses.</exception>
-    public virtual Task WorkAsync(string queue, Func<MessageReply, CancellationToken, Task> handler, WorkerOptions? options = null, CancellationToken cancellation = default) =>
-        WorkUnderLeasesAsync(queue, (message, lease) => handler(message, lease.Lost), options, cancellation);
+    public virtual Task WorkAsync(
+        string queue,
+        Func<MessageReply, CancellationToken, Task> handler,
+        WorkerOptions? options = null,
+        CancellationToken cancellation = default
+    ) => WorkUnderLeasesAsync(queue, (message, lease) => handler(message, lease.Lost), options, cancellation);
 
     /// <summary>The same, for handlers that must know how long the message is theirs.</summary>
-    internal Task WorkUnderLeasesAsync(string queue, Func<MessageReply, Lease, Task> handler, WorkerOptions? options, CancellationToken cancellation) =>
-        new QueueWorker(_calls, ResourcePath.Of("queues", queue), handler, options ?? new WorkerOptions(), _owner, _clock, _logger).RunAsync(cancellation);
+    internal Task WorkUnderLeasesAsync(
+        string queue,
+        Func<MessageReply, Lease, Task> handler,
+        WorkerOptions? options,
+        CancellationToken cancellation
+    ) =>
+        new QueueWorker(
+            _calls,
+            ResourcePath.Of("queues", queue),
+            handler,
+            options ?? new WorkerOptions(),
+            _owner,
+            _clock,
+            _logger
+        ).RunAsync(cancellation);
 
     /// <summary>Sets the settings of a queue, which is made if it does not exist. What is left out gets its default.</summary>
     /// <exception cref="LockServiceException">The service refused, or was away for too long.</exception>
@@ -70,11 +91,13 @@ public class Queues
 
     /// <summary>Lets a queue hand out no more messages, to nobody, until it is resumed. It takes messages all the while.</summary>
     /// <exception cref="LockServiceException">There is no such queue; or the service refused, or was away for too long.</exception>
-    public virtual Task<QueueReply> PauseAsync(string queue, string? reason = null, CancellationToken cancellation = default) => ChangeAsync(queue, "pause", reason, cancellation);
+    public virtual Task<QueueReply> PauseAsync(string queue, string? reason = null, CancellationToken cancellation = default) =>
+        ChangeAsync(queue, "pause", reason, cancellation);
 
     /// <summary>Lets a paused queue hand out messages again.</summary>
     /// <exception cref="LockServiceException">There is no such queue; or the service refused, or was away for too long.</exception>
-    public virtual Task<QueueReply> ResumeAsync(string queue, string? reason = null, CancellationToken cancellation = default) => ChangeAsync(queue, "resume", reason, cancellation);
+    public virtual Task<QueueReply> ResumeAsync(string queue, string? reason = null, CancellationToken cancellation = default) =>
+        ChangeAsync(queue, "resume", reason, cancellation);
 
     /// <summary>Removes a queue with all its messages.</summary>
     /// <returns>False if there was none.</returns>
@@ -87,8 +110,10 @@ public class Queues
         _calls.FindAsync<QueueReply>(ResourcePath.Of("queues", queue), cancellation);
 
     /// <summary>Follows the queue, over all interruptions, until the reader stops: tells the messages that become dead letters.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<QueueReply, QueueEventReply>> FollowAsync(string queue, CancellationToken cancellation = default) =>
-        _events.FollowAsync<QueueReply, QueueEventReply>($"{ResourcePath.Of("queues", queue)}/events", cancellation);
+    public virtual IAsyncEnumerable<ServiceEvent<QueueReply, QueueEventReply>> FollowAsync(
+        string queue,
+        CancellationToken cancellation = default
+    ) => _events.FollowAsync<QueueReply, QueueEventReply>($"{ResourcePath.Of("queues", queue)}/events", cancellation);
 
     /// <summary>All queues, by name.</summary>
     /// <param name="prefix">What their names begin with.</param>

@@ -18,7 +18,11 @@ public class RateLimits
     /// <summary>Takes from a limit, at once or within <see cref="TakeRateLimitRequest.WaitMs"/>.</summary>
     /// <returns>Whether it was allowed; if not, when there is enough. Nothing was taken then.</returns>
     /// <exception cref="LockServiceException">The service refused the request itself, or was away for too long.</exception>
-    public virtual async Task<TakeRateLimitReply> TakeAsync(string name, TakeRateLimitRequest request, CancellationToken cancellation = default)
+    public virtual async Task<TakeRateLimitReply> TakeAsync(
+        string name,
+        TakeRateLimitRequest request,
+        CancellationToken cancellation = default
+    )
     {
         ArgumentNullException.ThrowIfNull(request);
         Call call = Call.Post($"{ResourcePath.Of(Kind, name)}/take", request, TimeSpan.FromMilliseconds(request.WaitMs));
@@ -33,16 +37,39 @@ public class RateLimits
     /// One of them has not enough: then <see cref="LockServiceException.Problem"/> is a <see cref="RateLimitedProblem"/>. Or the service refused the request itself, or was away
     /// for too long.
     /// </exception>
-    public virtual async Task<IReadOnlyList<TakeRateLimitReply>> TakeAllAsync(IReadOnlyList<RateLimitToTake> limits, CancellationToken cancellation = default) =>
-        (await _calls.SendAsync(Call.Post($"/v1/{Kind}/take", new TakeRateLimitsRequest { Limits = limits }), cancellation).ConfigureAwait(false)).Read<TakeRateLimitsReply>().Limits;
+    public virtual async Task<IReadOnlyList<TakeRateLimitReply>> TakeAllAsync(
+        IReadOnlyList<RateLimitToTake> limits,
+        CancellationToken cancellation = default
+    ) =>
+        (
+            await _calls
+                .SendAsync(Call.Post($"/v1/{Kind}/take", new TakeRateLimitsRequest { Limits = limits }), cancellation)
+                .ConfigureAwait(false)
+        )
+            .Read<TakeRateLimitsReply>()
+            .Limits;
 
     /// <summary>Gives back what was taken and not used, in the window in which it was taken: later it would be what others have taken.</summary>
     public virtual async Task GiveBackAsync(string name, long cost = 1, CancellationToken cancellation = default) =>
-        (await _calls.SendAsync(Call.Post($"{ResourcePath.Of(Kind, name)}/give-back", new GiveBackRateLimitRequest { Cost = cost }), cancellation).ConfigureAwait(false)).ThrowIfRefused();
+        (
+            await _calls
+                .SendAsync(
+                    Call.Post($"{ResourcePath.Of(Kind, name)}/give-back", new GiveBackRateLimitRequest { Cost = cost }),
+                    cancellation
+                )
+                .ConfigureAwait(false)
+        ).ThrowIfRefused();
 
     /// <summary>Forgets what was taken from a limit: for operators.</summary>
     public virtual async Task ResetAsync(string name, string? reason = null, CancellationToken cancellation = default) =>
-        (await _calls.SendAsync(Call.Change(HttpMethod.Delete, ResourcePath.WithQuery(ResourcePath.Of(Kind, name), ("reason", reason))), cancellation).ConfigureAwait(false)).ThrowIfRefused();
+        (
+            await _calls
+                .SendAsync(
+                    Call.Change(HttpMethod.Delete, ResourcePath.WithQuery(ResourcePath.Of(Kind, name), ("reason", reason))),
+                    cancellation
+                )
+                .ConfigureAwait(false)
+        ).ThrowIfRefused();
 
     /// <summary>The limit as the last request left it; null if it is full.</summary>
     public virtual Task<RateLimitReply?> FindAsync(string name, CancellationToken cancellation = default) =>
@@ -52,5 +79,10 @@ public class RateLimits
     /// <param name="prefix">What their names begin with.</param>
     /// <param name="cancellation">Stops reading.</param>
     public virtual ResourceList<RateLimitReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<RateLimitListReply, RateLimitReply>($"/v1/{Kind}", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+        _calls.ListAsync<RateLimitListReply, RateLimitReply>(
+            $"/v1/{Kind}",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellation
+        );
 }

@@ -15,9 +15,7 @@ public sealed class ResourceList<T> : IAsyncEnumerable<T>
     /// <param name="items">What is in it.</param>
     /// <param name="prefixes">What one level has besides.</param>
     public ResourceList(IReadOnlyList<T> items, IReadOnlyList<string>? prefixes = null)
-        : this(_ => PageAsync(new(items, null, prefixes)))
-    {
-    }
+        : this(_ => PageAsync(new(items, null, prefixes))) { }
 
     /// <param name="read">Reads all pages, with a delimiter or without.</param>
     internal ResourceList(Func<string?, IAsyncEnumerable<ListPage<T>>> read) => _read = read;

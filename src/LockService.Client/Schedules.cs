@@ -23,7 +23,8 @@ public class Schedules
 
     /// <summary>Removes a schedule. Messages that it has enqueued stay.</summary>
     /// <returns>False if there was none.</returns>
-    public virtual Task<bool> RemoveAsync(string name, CancellationToken cancellation = default) => _calls.RemoveAsync(ResourcePath.Of("schedules", name), cancellation);
+    public virtual Task<bool> RemoveAsync(string name, CancellationToken cancellation = default) =>
+        _calls.RemoveAsync(ResourcePath.Of("schedules", name), cancellation);
 
     /// <summary>The schedule; null if there is none.</summary>
     public virtual Task<ScheduleReply?> FindAsync(string name, CancellationToken cancellation = default) =>
@@ -33,5 +34,10 @@ public class Schedules
     /// <param name="prefix">What their names begin with.</param>
     /// <param name="cancellation">Stops reading.</param>
     public virtual ResourceList<ScheduleReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<ScheduleListReply, ScheduleReply>("/v1/schedules", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+        _calls.ListAsync<ScheduleListReply, ScheduleReply>(
+            "/v1/schedules",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellation
+        );
 }

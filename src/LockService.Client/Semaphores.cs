@@ -24,16 +24,22 @@ public class Semaphores
     /// There were not enough in time: then <see cref="LockServiceException.Problem"/> is a <see cref="NoPermitsProblem"/>. Or there is no such semaphore and the options name
     /// no limit, or there is another limit; or the service refused, or was away for too long.
     /// </exception>
-    public virtual async Task<PermitHandle> AcquireAsync(string name, PermitOptions? options = null, CancellationToken cancellation = default) =>
-        (await AcquireAsync(name, options ?? new PermitOptions(), refusal: null, cancellation).ConfigureAwait(false))!;
+    public virtual async Task<PermitHandle> AcquireAsync(
+        string name,
+        PermitOptions? options = null,
+        CancellationToken cancellation = default
+    ) => (await AcquireAsync(name, options ?? new PermitOptions(), refusal: null, cancellation).ConfigureAwait(false))!;
 
     /// <summary>Gets permits, all or none, at once or within <see cref="LeaseOptions.Wait"/>, first come, first served.</summary>
     /// <returns>The permits, held until the handle is disposed; null if there were not enough in time.</returns>
     /// <exception cref="LockServiceException">
     /// There is no such semaphore and the options name no limit, or there is another limit; or the service refused, or was away for too long.
     /// </exception>
-    public virtual Task<PermitHandle?> TryAcquireAsync(string name, PermitOptions? options = null, CancellationToken cancellation = default) =>
-        AcquireAsync(name, options ?? new PermitOptions(), SemaphoreErrorCodes.NoPermits, cancellation);
+    public virtual Task<PermitHandle?> TryAcquireAsync(
+        string name,
+        PermitOptions? options = null,
+        CancellationToken cancellation = default
+    ) => AcquireAsync(name, options ?? new PermitOptions(), SemaphoreErrorCodes.NoPermits, cancellation);
 
     /// <summary>Sets how many permits there are, or the members of a pool. Holders keep what they have.</summary>
     public virtual async Task<SemaphoreReply> SetAsync(string name, SetSemaphoreRequest settings, CancellationToken cancellation = default)
@@ -49,8 +55,16 @@ public class Semaphores
     /// <param name="cancellation">Stops waiting for the answer.</param>
     /// <returns>False if there was none.</returns>
     /// <exception cref="LockServiceException">Somebody holds permits; or the service refused, or was away for too long.</exception>
-    public virtual Task<bool> RemoveAsync(string name, bool force = false, string? reason = null, CancellationToken cancellation = default) =>
-        _calls.RemoveAsync(ResourcePath.WithQuery(ResourcePath.Of("semaphores", name), ("force", force ? "true" : null), ("reason", reason)), cancellation);
+    public virtual Task<bool> RemoveAsync(
+        string name,
+        bool force = false,
+        string? reason = null,
+        CancellationToken cancellation = default
+    ) =>
+        _calls.RemoveAsync(
+            ResourcePath.WithQuery(ResourcePath.Of("semaphores", name), ("force", force ? "true" : null), ("reason", reason)),
+            cancellation
+        );
 
     /// <summary>Who holds permits, and who waits; null if there is no such semaphore.</summary>
     public virtual Task<SemaphoreReply?> FindAsync(string name, CancellationToken cancellation = default) =>
@@ -60,31 +74,42 @@ public class Semaphores
     /// <param name="prefix">What their names begin with.</param>
     /// <param name="cancellation">Stops reading.</param>
     public virtual ResourceList<SemaphoreReply> ListAsync(string prefix = "", CancellationToken cancellation = default) =>
-        _calls.ListAsync<SemaphoreListReply, SemaphoreReply>("/v1/semaphores", prefix, page => new(page.Items, page.Next, page.Prefixes), cancellation);
+        _calls.ListAsync<SemaphoreListReply, SemaphoreReply>(
+            "/v1/semaphores",
+            prefix,
+            page => new(page.Items, page.Next, page.Prefixes),
+            cancellation
+        );
 
     /// <summary>Follows the semaphore, over all interruptions, until the reader stops.</summary>
-    public virtual IAsyncEnumerable<ServiceEvent<SemaphoreReply, SemaphoreEventReply>> FollowAsync(string name, CancellationToken cancellation = default) =>
-        _events.FollowAsync<SemaphoreReply, SemaphoreEventReply>($"{ResourcePath.Of("semaphores", name)}/events", cancellation);
+    public virtual IAsyncEnumerable<ServiceEvent<SemaphoreReply, SemaphoreEventReply>> FollowAsync(
+        string name,
+        CancellationToken cancellation = default
+    ) => _events.FollowAsync<SemaphoreReply, SemaphoreEventReply>($"{ResourcePath.Of("semaphores", name)}/events", cancellation);
 
     private async Task<PermitHandle?> AcquireAsync(string name, PermitOptions options, string? refusal, CancellationToken cancellation)
     {
-        AcquirePermitsRequest Request(long waitMs) => new()
-        {
-            WaitMs = waitMs,
-            Priority = options.Priority,
-            Permits = options.Permits,
-            Limit = options.Limit,
-            TtlMs = (long)options.Ttl.TotalMilliseconds,
-            Owner = _owner,
-            Metadata = options.Metadata,
-        };
-        Granted<PermitLeaseReply>? granted = await _leases.AcquireAsync<AcquirePermitsRequest, PermitLeaseReply>(
-            $"{ResourcePath.Of("semaphores", name)}/acquire",
-            Request,
-            reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
-            refusal,
-            options,
-            cancellation).ConfigureAwait(false);
+        AcquirePermitsRequest Request(long waitMs) =>
+            new()
+            {
+                WaitMs = waitMs,
+                Priority = options.Priority,
+                Permits = options.Permits,
+                Limit = options.Limit,
+                TtlMs = (long)options.Ttl.TotalMilliseconds,
+                Owner = _owner,
+                Metadata = options.Metadata,
+            };
+        Granted<PermitLeaseReply>? granted = await _leases
+            .AcquireAsync<AcquirePermitsRequest, PermitLeaseReply>(
+                $"{ResourcePath.Of("semaphores", name)}/acquire",
+                Request,
+                reply => new(reply.LeaseId, reply.TtlMs, reply.WaitedMs),
+                refusal,
+                options,
+                cancellation
+            )
+            .ConfigureAwait(false);
         return granted is null ? null : new PermitHandle(_leases, granted, options.Ttl);
     }
 }

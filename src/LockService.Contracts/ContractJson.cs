@@ -24,23 +24,42 @@ public static class ContractJson
     private static IJsonTypeInfoResolver Messages { get; } = new DefaultJsonTypeInfoResolver();
 #else
     /// <summary>The messages of every resource; each of them lists its own.</summary>
-    private static IJsonTypeInfoResolver Messages { get; } = JsonTypeInfoResolver.Combine(
-        SharedJson.Default, LockJson.Default, LeaseJson.Default, ElectionJson.Default, SemaphoreJson.Default, GroupJson.Default, CounterJson.Default,
-        BarrierJson.Default, FenceJson.Default, RateLimitJson.Default, OnceJson.Default, ConfigJson.Default, QueueJson.Default, ScheduleJson.Default, TransactionJson.Default, ServiceJson.Default, AuditJson.Default,
-        TerraformJson.Default, DaprJson.Default);
+    private static IJsonTypeInfoResolver Messages { get; } =
+        JsonTypeInfoResolver.Combine(
+            SharedJson.Default,
+            LockJson.Default,
+            LeaseJson.Default,
+            ElectionJson.Default,
+            SemaphoreJson.Default,
+            GroupJson.Default,
+            CounterJson.Default,
+            BarrierJson.Default,
+            FenceJson.Default,
+            RateLimitJson.Default,
+            OnceJson.Default,
+            ConfigJson.Default,
+            QueueJson.Default,
+            ScheduleJson.Default,
+            TransactionJson.Default,
+            ServiceJson.Default,
+            AuditJson.Default,
+            TerraformJson.Default,
+            DaprJson.Default
+        );
 #endif
 
     /// <summary>The rules for all messages.</summary>
-    public static JsonSerializerOptions Options { get; } = new()
-    {
-        TypeInfoResolver = Messages,
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-        MaxDepth = MaxDepth,
-        Converters = { new TimestampConverter() },
-        // The default would write every letter beyond ASCII as an escape, to be safe inside HTML; the contract's JSON is never served as HTML.
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
+    public static JsonSerializerOptions Options { get; } =
+        new()
+        {
+            TypeInfoResolver = Messages,
+            PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+            DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+            MaxDepth = MaxDepth,
+            Converters = { new TimestampConverter() },
+            // The default would write every letter beyond ASCII as an escape, to be safe inside HTML; the contract's JSON is never served as HTML.
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        };
 
     /// <summary>How one kind of message becomes JSON and back.</summary>
     public static JsonTypeInfo<T> Of<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));

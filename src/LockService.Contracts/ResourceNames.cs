@@ -35,7 +35,8 @@ public static class ResourceNames
 
     /// <summary>Whether the name keeps the rule.</summary>
     public static bool IsValid(string? name) =>
-        IsBeginning(name) && (name.AsSpan().IndexOfAnyExcept(s_plain) < 0 || !name!.Split(Separator).Any(part => part is "" or "." or ".."));
+        IsBeginning(name)
+        && (name.AsSpan().IndexOfAnyExcept(s_plain) < 0 || !name!.Split(Separator).Any(part => part is "" or "." or ".."));
 
     /// <summary>Whether names that keep the rule may begin so.</summary>
     public static bool IsBeginning(string? text)
@@ -52,7 +53,11 @@ public static class ResourceNames
 
         foreach (Rune rune in text.EnumerateRunes())
         {
-            if (rune.IsAscii ? rune.Value != Separator && !Plain.Contains((char)rune.Value, StringComparison.Ordinal) : !IsOfSomeScript(rune))
+            if (
+                rune.IsAscii
+                    ? rune.Value != Separator && !Plain.Contains((char)rune.Value, StringComparison.Ordinal)
+                    : !IsOfSomeScript(rune)
+            )
             {
                 return false;
             }
@@ -61,7 +66,14 @@ public static class ResourceNames
         return Encoding.UTF8.GetByteCount(text) <= MaxLength && NormalFormC.Has(text);
     }
 
-    private static bool IsOfSomeScript(Rune rune) => Rune.GetUnicodeCategory(rune) is
-        UnicodeCategory.UppercaseLetter or UnicodeCategory.LowercaseLetter or UnicodeCategory.TitlecaseLetter or UnicodeCategory.ModifierLetter or UnicodeCategory.OtherLetter
-        or UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark or UnicodeCategory.DecimalDigitNumber;
+    private static bool IsOfSomeScript(Rune rune) =>
+        Rune.GetUnicodeCategory(rune)
+            is UnicodeCategory.UppercaseLetter
+                or UnicodeCategory.LowercaseLetter
+                or UnicodeCategory.TitlecaseLetter
+                or UnicodeCategory.ModifierLetter
+                or UnicodeCategory.OtherLetter
+                or UnicodeCategory.NonSpacingMark
+                or UnicodeCategory.SpacingCombiningMark
+                or UnicodeCategory.DecimalDigitNumber;
 }

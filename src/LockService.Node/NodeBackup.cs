@@ -24,7 +24,10 @@ public static class NodeBackup
             throw new InvalidDataException($"{file} exists. Name a new file.");
         }
 
-        ServerState state = sources is [var node] && DurableMap.IsIn(node) ? NodeFiles.Read(node, $"{file}.{Path.GetRandomFileName()}") : ServerFiles.Read(sources);
+        ServerState state =
+            sources is [var node] && DurableMap.IsIn(node)
+                ? NodeFiles.Read(node, $"{file}.{Path.GetRandomFileName()}")
+                : ServerFiles.Read(sources);
         BackupFile.Write(state, file);
         return Describe(state, file);
     }
@@ -42,7 +45,10 @@ public static class NodeBackup
 
     private static MovedData Restore(string file, string directory, Action<ServerState, string> write)
     {
-        if (Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory).Any(entry => Path.GetFileName(entry) != "lost+found"))
+        if (
+            Directory.Exists(directory)
+            && Directory.EnumerateFileSystemEntries(directory).Any(entry => Path.GetFileName(entry) != "lost+found")
+        )
         {
             throw new InvalidDataException($"{directory} is not empty. Name a new directory.");
         }
@@ -52,12 +58,22 @@ public static class NodeBackup
         return Describe(state, directory);
     }
 
-    private static MovedData Describe(ServerState state, string path) => new(path, state.Tree.Count, state.Tree.Bytes)
-    {
-        ChangedAt = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(state.ChangedAt, state.Tree.ParentsFirst.Max(node => node.ModifiedAt))),
-        HasTtl = state.Tree.Ending.Any(node => node.Kind == NodeKind.Ttl),
-        ForeignSchemes = [.. state.Tree.ParentsFirst.SelectMany(node => node.Acl).Select(entry => entry.Scheme).Where(scheme => !AccessRules.Knows(scheme)).Distinct()],
-    };
+    private static MovedData Describe(ServerState state, string path) =>
+        new(path, state.Tree.Count, state.Tree.Bytes)
+        {
+            ChangedAt = DateTimeOffset.FromUnixTimeMilliseconds(
+                Math.Max(state.ChangedAt, state.Tree.ParentsFirst.Max(node => node.ModifiedAt))
+            ),
+            HasTtl = state.Tree.Ending.Any(node => node.Kind == NodeKind.Ttl),
+            ForeignSchemes =
+            [
+                .. state
+                    .Tree.ParentsFirst.SelectMany(node => node.Acl)
+                    .Select(entry => entry.Scheme)
+                    .Where(scheme => !AccessRules.Knows(scheme))
+                    .Distinct(),
+            ],
+        };
 }
 
 /// <summary>What was copied.</summary>

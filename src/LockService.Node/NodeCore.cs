@@ -117,7 +117,14 @@ internal sealed class NodeCore : IDisposable
             error = ErrorCode.MarshallingError;
         }
 
-        Reply(caller, xid, op is OpCode.Auth or OpCode.Sasl ? 0 : error == ErrorCode.Unimplemented ? -1 : _zxid, error);
+        Reply(
+            caller,
+            xid,
+            op is OpCode.Auth or OpCode.Sasl ? 0
+                : error == ErrorCode.Unimplemented ? -1
+                : _zxid,
+            error
+        );
         if (error is ErrorCode.Unimplemented or ErrorCode.AuthFailed || op == OpCode.CloseSession)
         {
             caller.End();
@@ -257,7 +264,12 @@ internal sealed class NodeCore : IDisposable
                 _body.Clear();
                 for (int part = 0; part < _parts.Count; part++)
                 {
-                    MultiHeader.WriteError(_body, part < i ? ErrorCode.Ok : part == i ? error : ErrorCode.RuntimeInconsistency);
+                    MultiHeader.WriteError(
+                        _body,
+                        part < i ? ErrorCode.Ok
+                            : part == i ? error
+                            : ErrorCode.RuntimeInconsistency
+                    );
                 }
 
                 break;

@@ -119,7 +119,7 @@ internal sealed partial class NodeLoop : IDisposable
                 _connections.Add(connection);
             }
 
-            for (int at = 0; at < batch.Length;)
+            for (int at = 0; at < batch.Length; )
             {
                 int length = BinaryPrimitives.ReadInt32BigEndian(batch.Buffer.AsSpan(at));
                 _core.Handle(connection, batch.Buffer.AsSpan(at + sizeof(int), length));
@@ -189,7 +189,11 @@ internal sealed partial class NodeLoop : IDisposable
 
     private static partial class Log
     {
-        [LoggerMessage(1, LogLevel.Error, "The embedded store could not write to its disk, has answered nobody, and reads its state anew: {Reason}")]
+        [LoggerMessage(
+            1,
+            LogLevel.Error,
+            "The embedded store could not write to its disk, has answered nobody, and reads its state anew: {Reason}"
+        )]
         internal static partial void Failed(ILogger logger, string reason);
     }
 }

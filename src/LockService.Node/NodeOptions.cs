@@ -46,7 +46,11 @@ public sealed record NodeOptions
         ThrowIfOutside(SweepInterval, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), nameof(SweepInterval));
         if (MinSessionTimeout > MaxSessionTimeout)
         {
-            throw new ArgumentOutOfRangeException(nameof(MinSessionTimeout), MinSessionTimeout, $"{nameof(MinSessionTimeout)} is above {nameof(MaxSessionTimeout)}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(MinSessionTimeout),
+                MinSessionTimeout,
+                $"{nameof(MinSessionTimeout)} is above {nameof(MaxSessionTimeout)}."
+            );
         }
     }
 

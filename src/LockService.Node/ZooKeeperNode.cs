@@ -88,13 +88,16 @@ public sealed partial class ZooKeeperNode : IDisposable
     }
 
     /// <summary>When the system throws the directory away; null if it keeps it, as far as can be told.</summary>
-    public static string? EndOf(string directory) => !OperatingSystem.IsLinux() ? null : new DriveInfo(directory).DriveFormat switch
-    {
-        "tmpfs" or "ramfs" => "after a restart, since it is in memory only",
-        // What a container writes where no volume is mounted.
-        "overlay" or "overlayfs" or "aufs" => "with this container, since no volume is mounted there",
-        _ => null,
-    };
+    public static string? EndOf(string directory) =>
+        !OperatingSystem.IsLinux()
+            ? null
+            : new DriveInfo(directory).DriveFormat switch
+            {
+                "tmpfs" or "ramfs" => "after a restart, since it is in memory only",
+                // What a container writes where no volume is mounted.
+                "overlay" or "overlayfs" or "aufs" => "with this container, since no volume is mounted there",
+                _ => null,
+            };
 
     private void Accept()
     {
@@ -119,28 +122,34 @@ public sealed partial class ZooKeeperNode : IDisposable
     }
 
     /// <summary>The four-letter words that clients and people use to see whether a server is well.</summary>
-    private string? Answer(string command) => command switch
-    {
-        "ruok" => "imok",
-        "isro" => "rw",
-        "envi" => $"Environment:\nzookeeper.version={Version}\nhost.name={Environment.MachineName}\nos.name={Environment.OSVersion.Platform}\nuser.name={Environment.UserName}\n",
-        "mntr" =>
-            $"zk_version\t{Version}\nzk_server_state\tstandalone\nzk_num_alive_connections\t{_loop.Core.SessionCount}\nzk_znode_count\t{_loop.Core.NodeCount}\n",
-        "srvr" or "stat" =>
-            $"Zookeeper version: {Version}\n"
-            + $"Sessions: {_loop.Core.SessionCount}\nZxid: 0x{_loop.Core.Zxid:x}\nMode: standalone\nNode count: {_loop.Core.NodeCount}\n",
-        _ => null,
-    };
+    private string? Answer(string command) =>
+        command switch
+        {
+            "ruok" => "imok",
+            "isro" => "rw",
+            "envi" =>
+                $"Environment:\nzookeeper.version={Version}\nhost.name={Environment.MachineName}\nos.name={Environment.OSVersion.Platform}\nuser.name={Environment.UserName}\n",
+            "mntr" =>
+                $"zk_version\t{Version}\nzk_server_state\tstandalone\nzk_num_alive_connections\t{_loop.Core.SessionCount}\nzk_znode_count\t{_loop.Core.NodeCount}\n",
+            "srvr" or "stat" => $"Zookeeper version: {Version}\n"
+                + $"Sessions: {_loop.Core.SessionCount}\nZxid: 0x{_loop.Core.Zxid:x}\nMode: standalone\nNode count: {_loop.Core.NodeCount}\n",
+            _ => null,
+        };
 
     private static partial class Log
     {
         [LoggerMessage(
             3,
             LogLevel.Warning,
-            "State is kept inside, in {Directory}, and all of it is gone {End}. To keep it, set LockService__DataDirectory to a directory on a disk or a volume")]
+            "State is kept inside, in {Directory}, and all of it is gone {End}. To keep it, set LockService__DataDirectory to a directory on a disk or a volume"
+        )]
         internal static partial void Perishable(ILogger logger, string directory, string end);
 
-        [LoggerMessage(4, LogLevel.Warning, "Other users of this machine have rights in {Directory}, where secrets are. Take them away: chmod -R go= {Directory}")]
+        [LoggerMessage(
+            4,
+            LogLevel.Warning,
+            "Other users of this machine have rights in {Directory}, where secrets are. Take them away: chmod -R go= {Directory}"
+        )]
         internal static partial void Open(ILogger logger, string directory);
     }
 }

@@ -110,7 +110,10 @@ public sealed record AcquireOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(MinHold, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MinHold, TimeSpan.FromDays(31));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Owner.EnumerateRunes().Count(), 200);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(Metadata.Sum(m => Encoding.UTF8.GetByteCount(m.Key) + Encoding.UTF8.GetByteCount(m.Value)), 4096);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(
+            Metadata.Sum(m => Encoding.UTF8.GetByteCount(m.Key) + Encoding.UTF8.GetByteCount(m.Value)),
+            4096
+        );
     }
 }
 
@@ -120,9 +123,7 @@ public sealed record AcquireOptions
 /// </summary>
 public abstract record AcquireResult
 {
-    private AcquireResult()
-    {
-    }
+    private AcquireResult() { }
 
     /// <summary>The caller holds the lock, or all of several.</summary>
     /// <param name="Grant">The lease.</param>
@@ -169,7 +170,16 @@ public abstract record AcquireResult
 /// <param name="AcquiredAt">Wall clock of the instance that granted it, for people to read.</param>
 /// <param name="ExpiresAt">Wall clock of this instance, for people to read.</param>
 public sealed record LockGrant(
-    string Name, string LeaseId, long FencingToken, LockMode Mode, string Owner, TimeSpan Ttl, TimeSpan Waited, DateTimeOffset AcquiredAt, DateTimeOffset ExpiresAt)
+    string Name,
+    string LeaseId,
+    long FencingToken,
+    LockMode Mode,
+    string Owner,
+    TimeSpan Ttl,
+    TimeSpan Waited,
+    DateTimeOffset AcquiredAt,
+    DateTimeOffset ExpiresAt
+)
 {
     /// <summary>The locks of a lease that was granted on several, in the order of their names; null for any other.</summary>
     public IReadOnlyList<LockMember>? Locks { get; init; }

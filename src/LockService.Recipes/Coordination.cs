@@ -26,9 +26,7 @@ public sealed class Coordination : IAsyncDisposable
     /// <param name="logs">Receives what happens; never lease ids, bodies or passwords.</param>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of its range.</exception>
     public Coordination(CoordinationOptions options, TimeProvider clock, ILoggerFactory logs)
-        : this(options, clock, logs, keepsHouse: true)
-    {
-    }
+        : this(options, clock, logs, keepsHouse: true) { }
 
     /// <param name="options">The settings.</param>
     /// <param name="clock">Source of all time.</param>
@@ -170,11 +168,19 @@ public sealed class Coordination : IAsyncDisposable
             return new StoreStatus(
                 status.State == SessionState.Connected && services.Sessions.IsUsable && !draining,
                 draining,
-                status.State switch { SessionState.Connected => "connected", SessionState.Connecting => "connecting", _ => "ended" },
+                status.State switch
+                {
+                    SessionState.Connected => "connected",
+                    SessionState.Connecting => "connecting",
+                    _ => "ended",
+                },
                 client.SessionId == 0 ? null : client.SessionId.ToString("x", System.Globalization.CultureInfo.InvariantCulture),
                 client.SessionId == 0 ? null : client.SessionTimeout,
-                status.Server is null ? null : isInside ? "inside" : status.Server.ToString(),
-                isInside ? [] : [.. services.Options.ZooKeeper.Servers.Select(server => server.ToString())]);
+                status.Server is null ? null
+                    : isInside ? "inside"
+                    : status.Server.ToString(),
+                isInside ? [] : [.. services.Options.ZooKeeper.Servers.Select(server => server.ToString())]
+            );
         }
     }
 
@@ -235,4 +241,11 @@ public sealed class Coordination : IAsyncDisposable
 /// <param name="Server">The address of the server in use; null while there is none; <c>inside</c> for one in this process.</param>
 /// <param name="Ensemble">The configured servers; empty for one in this process.</param>
 public sealed record StoreStatus(
-    bool Connected, bool Draining, string SessionState, string? SessionId, TimeSpan? SessionTimeout, string? Server, IReadOnlyList<string> Ensemble);
+    bool Connected,
+    bool Draining,
+    string SessionState,
+    string? SessionId,
+    TimeSpan? SessionTimeout,
+    string? Server,
+    IReadOnlyList<string> Ensemble
+);

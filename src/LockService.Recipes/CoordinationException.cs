@@ -4,9 +4,7 @@ namespace LockService.Recipes;
 public abstract class CoordinationException : Exception
 {
     private protected CoordinationException(string message, Exception? inner = null)
-        : base(message, inner)
-    {
-    }
+        : base(message, inner) { }
 }
 
 /// <summary>ZooKeeper could not be asked in time. Nothing was done.</summary>
@@ -30,7 +28,8 @@ public sealed class EffectUnknownException(string message, Exception? inner = nu
 public sealed class DrainingException() : CoordinationException("This instance is shutting down.");
 
 /// <summary>This instance serves as many waiters as it may. Nothing was done.</summary>
-public sealed class TooManyWaitersException(int limit) : CoordinationException($"This instance already serves {limit} waiters, which is its limit.");
+public sealed class TooManyWaitersException(int limit)
+    : CoordinationException($"This instance already serves {limit} waiters, which is its limit.");
 
 /// <summary>ZooKeeper has no room for anything new, of all instances together. Nothing was done. What exists can be used and ended all the same.</summary>
 public sealed class QuotaExceededException : CoordinationException
@@ -67,7 +66,8 @@ public sealed class NameTakenException(string name, string resource)
 public sealed class LeaseEndedException() : CoordinationException("This lease has ended, was released, or never was.");
 
 /// <summary>As many configuration keys go with the lease as may. Nothing was done.</summary>
-public sealed class TooManyBoundKeysException(int limit) : CoordinationException($"The lease already has {limit} keys that go with it, which is the most.");
+public sealed class TooManyBoundKeysException(int limit)
+    : CoordinationException($"The lease already has {limit} keys that go with it, which is the most.");
 
 /// <summary>The node at the name's place is not of the expected kind. Nothing was done.</summary>
 public sealed class WrongKindException(string message) : CoordinationException(message);

@@ -117,9 +117,18 @@ public sealed record CoordinationOptions
             throw new ArgumentOutOfRangeException(nameof(Root), Root, "The root must be an absolute node path other than '/'.");
         }
 
-        if (Bridges.FirstOrDefault(one => !NodePath.IsValid(one.Folder) || $"{one.Folder}/".StartsWith($"{Root}/", StringComparison.Ordinal)) is { } wrong)
+        if (
+            Bridges.FirstOrDefault(one =>
+                !NodePath.IsValid(one.Folder) || $"{one.Folder}/".StartsWith($"{Root}/", StringComparison.Ordinal)
+            ) is
+            { } wrong
+        )
         {
-            throw new ArgumentOutOfRangeException(nameof(Bridges), wrong.Folder, "Other programs must have their locks in an absolute node path outside the root.");
+            throw new ArgumentOutOfRangeException(
+                nameof(Bridges),
+                wrong.Folder,
+                "Other programs must have their locks in an absolute node path outside the root."
+            );
         }
 
         ThrowIfOutside(SessionTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(60), nameof(SessionTimeout));

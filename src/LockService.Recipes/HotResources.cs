@@ -28,7 +28,8 @@ public sealed class HotResources
         [
             .. sums.Select(one => ToResource(one.Key, one.Value))
                 .Where(one => Amount(one, by) > 0 && isWanted(one.Kind, one.Name))
-                .OrderByDescending(one => Amount(one, by)).ThenBy(one => one.Name, StringComparer.Ordinal)
+                .OrderByDescending(one => Amount(one, by))
+                .ThenBy(one => one.Name, StringComparer.Ordinal)
                 .Take(limit),
         ];
     }
@@ -40,7 +41,9 @@ public sealed class HotResources
         {
             if (content is HeldLease held && held.Record.Instance == _services.InstanceId)
             {
-                foreach (string directory in held.Record.NodesOf(path).Select(LeaseResource.PathOf).Distinct().Where(_services.Metrics.IsRanked))
+                foreach (
+                    string directory in held.Record.NodesOf(path).Select(LeaseResource.PathOf).Distinct().Where(_services.Metrics.IsRanked)
+                )
                 {
                     sums[directory] = sums.GetValueOrDefault(directory) + new HotUsage { Held = LeaseMetrics.WithinWindow(age) };
                 }
@@ -62,12 +65,13 @@ public sealed class HotResources
     }
 
     /// <summary>Those that refused callers, and let none wait, come behind all others.</summary>
-    private static double Amount(HotResource one, HotMeasure by) => by switch
-    {
-        HotMeasure.Waits => one.Waited.Ticks + (one.Refusals / (one.Refusals + 1.0)),
-        HotMeasure.Holds => one.Held.Ticks,
-        _ => one.Grants,
-    };
+    private static double Amount(HotResource one, HotMeasure by) =>
+        by switch
+        {
+            HotMeasure.Waits => one.Waited.Ticks + (one.Refusals / (one.Refusals + 1.0)),
+            HotMeasure.Holds => one.Held.Ticks,
+            _ => one.Grants,
+        };
 }
 
 /// <summary>By what resources are compared.</summary>
@@ -89,7 +93,10 @@ public enum HotMeasure
 public sealed record HotResource(string Kind, string Name)
 {
     /// <summary>The kinds that there can be.</summary>
-    public static readonly IReadOnlyList<string> Kinds = [.. LeaseKind.All.Where(kind => kind != LeaseKind.Group).Select(kind => kind.Folder)];
+    public static readonly IReadOnlyList<string> Kinds =
+    [
+        .. LeaseKind.All.Where(kind => kind != LeaseKind.Group).Select(kind => kind.Folder),
+    ];
 
     /// <summary>Leases that were granted.</summary>
     public long Grants { get; init; }

@@ -36,7 +36,11 @@ public static class ResourceName
 
         foreach (Rune rune in name.EnumerateRunes())
         {
-            if (rune.IsAscii ? rune.Value != Separator && !Plain.Contains((char)rune.Value, StringComparison.Ordinal) : !IsOfSomeScript(rune))
+            if (
+                rune.IsAscii
+                    ? rune.Value != Separator && !Plain.Contains((char)rune.Value, StringComparison.Ordinal)
+                    : !IsOfSomeScript(rune)
+            )
             {
                 return false;
             }
@@ -59,8 +63,12 @@ public static class ResourceName
     /// one node.
     /// </summary>
     internal static string ToNode(string name) =>
-        !name.Contains(Separator, StringComparison.Ordinal) && name.AsSpan().IndexOfAnyInRange('\uD800', '\uDFFF') < 0 ? name
-        : string.Concat(name.EnumerateRunes().Select(rune => rune.Value == Separator || !rune.IsBmp ? Uri.EscapeDataString(rune.ToString()) : rune.ToString()));
+        !name.Contains(Separator, StringComparison.Ordinal) && name.AsSpan().IndexOfAnyInRange('\uD800', '\uDFFF') < 0
+            ? name
+            : string.Concat(
+                name.EnumerateRunes()
+                    .Select(rune => rune.Value == Separator || !rune.IsBmp ? Uri.EscapeDataString(rune.ToString()) : rune.ToString())
+            );
 
     /// <summary>The name whose node it is. One that another program has made comes back as it is, which is no valid name.</summary>
     internal static string OfNode(string node) =>
@@ -72,7 +80,14 @@ public static class ResourceName
     /// <summary>The name within a lease id.</summary>
     internal static string OfIdPart(string text) => text.Replace(EscapedSeparator, $"{Separator}", StringComparison.OrdinalIgnoreCase);
 
-    private static bool IsOfSomeScript(Rune rune) => Rune.GetUnicodeCategory(rune) is
-        UnicodeCategory.UppercaseLetter or UnicodeCategory.LowercaseLetter or UnicodeCategory.TitlecaseLetter or UnicodeCategory.ModifierLetter or UnicodeCategory.OtherLetter
-        or UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark or UnicodeCategory.DecimalDigitNumber;
+    private static bool IsOfSomeScript(Rune rune) =>
+        Rune.GetUnicodeCategory(rune)
+            is UnicodeCategory.UppercaseLetter
+                or UnicodeCategory.LowercaseLetter
+                or UnicodeCategory.TitlecaseLetter
+                or UnicodeCategory.ModifierLetter
+                or UnicodeCategory.OtherLetter
+                or UnicodeCategory.NonSpacingMark
+                or UnicodeCategory.SpacingCombiningMark
+                or UnicodeCategory.DecimalDigitNumber;
 }

@@ -15,7 +15,8 @@ public sealed record StateCondition(bool? Exists = null, IReadOnlyList<long>? Ve
     /// <param name="exists">Whether there is such a state.</param>
     /// <param name="version">Its version; null if nothing can name that yet.</param>
     internal bool HoldsFor(bool exists, long? version) =>
-        (Exists is not { } wanted || wanted == exists) && (Versions is null || (exists && version is { } known && Versions.Contains(known)));
+        (Exists is not { } wanted || wanted == exists)
+        && (Versions is null || (exists && version is { } known && Versions.Contains(known)));
 }
 
 /// <summary>What became of a removal.</summary>

@@ -26,7 +26,11 @@ public sealed class Subscription<TEvent> : IDisposable
     /// Where an earlier stream ended, to go on there if that is still known; null if there was none. The stream begins with the present state otherwise.
     /// </param>
     internal Subscription(
-        RecipeServices services, OpenFeeds<TEvent>.Listener listener, Func<CancellationToken, Task<TEvent?>> present, string? lastEventId = null)
+        RecipeServices services,
+        OpenFeeds<TEvent>.Listener listener,
+        Func<CancellationToken, Task<TEvent?>> present,
+        string? lastEventId = null
+    )
     {
         (_services, _listener, _present) = (services, listener, present);
         long? place = Log.PlaceBehind(lastEventId);

@@ -32,7 +32,12 @@ public static class AccessOperations
     /// <see cref="ErrorCode.InvalidAcl"/> for an empty list, an unknown scheme or an id that is none in its scheme.
     /// </exception>
     public static Task<Stat> SetAclAsync(
-        this ZooKeeperClient client, string path, IReadOnlyList<Acl> acl, int aclVersion, CancellationToken cancellation = default)
+        this ZooKeeperClient client,
+        string path,
+        IReadOnlyList<Acl> acl,
+        int aclVersion,
+        CancellationToken cancellation = default
+    )
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(acl);

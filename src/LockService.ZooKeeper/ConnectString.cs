@@ -49,10 +49,11 @@ public sealed class ConnectString
             throw new FormatException($"The chroot '{chroot}' of the connect string is not a node path. Write host:port,host:port/chroot.");
         }
 
-        ServerName[] servers = [.. hosts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(ParseServer)];
-        return servers.Length > 0
-            ? new ConnectString(servers, chroot)
-            : throw new FormatException("The connect string names no server.");
+        ServerName[] servers =
+        [
+            .. hosts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(ParseServer),
+        ];
+        return servers.Length > 0 ? new ConnectString(servers, chroot) : throw new FormatException("The connect string names no server.");
     }
 
     /// <summary>The same servers, with paths as they are there.</summary>

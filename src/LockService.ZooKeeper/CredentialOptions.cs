@@ -44,7 +44,8 @@ public sealed record CredentialOptions
         {
             throw new ArgumentException(
                 $"Passwords are not sent without TLS: set {nameof(ZooKeeperOptions)}.{nameof(ZooKeeperOptions.Tls)}, "
-                + $"or {nameof(AllowPasswordsWithoutTls)} if others cannot listen.");
+                    + $"or {nameof(AllowPasswordsWithoutTls)} if others cannot listen."
+            );
         }
     }
 }

@@ -59,7 +59,8 @@ public static class EnsembleOperations
         IReadOnlyCollection<string> joining,
         IReadOnlyCollection<int> leaving,
         long configId = -1,
-        CancellationToken cancellation = default)
+        CancellationToken cancellation = default
+    )
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(joining);
@@ -76,7 +77,11 @@ public static class EnsembleOperations
     /// <param name="cancellation">See the remarks of <see cref="ZooKeeperClient"/>.</param>
     /// <returns>The new configuration.</returns>
     public static Task<NodeData> ReplaceServersAsync(
-        this ZooKeeperClient client, IReadOnlyCollection<string> members, long configId = -1, CancellationToken cancellation = default)
+        this ZooKeeperClient client,
+        IReadOnlyCollection<string> members,
+        long configId = -1,
+        CancellationToken cancellation = default
+    )
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(members);
@@ -98,7 +103,9 @@ public static class EnsembleOperations
         string forClients = line[(semicolon + 1)..].Trim();
         int colon = forClients.LastIndexOf(':');
         string host = forClients[..Math.Max(colon, 0)].Trim('[', ']');
-        bool isAny = host.Length == 0 || (IPAddress.TryParse(host, out IPAddress? address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)));
+        bool isAny =
+            host.Length == 0
+            || (IPAddress.TryParse(host, out IPAddress? address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)));
         if (isAny)
         {
             string forServers = line[(equals + 1)..semicolon];

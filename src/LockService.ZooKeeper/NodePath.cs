@@ -28,7 +28,11 @@ public static class NodePath
         long milliseconds = (long)ttl.TotalMilliseconds;
         if (wanted ? milliseconds is < 1 or > 1_099_511_627_775 : milliseconds != 0)
         {
-            throw new ArgumentOutOfRangeException(nameof(ttl), ttl, "A TTL of 1 ms to 2^40-1 ms goes with the TTL modes, and with no other.");
+            throw new ArgumentOutOfRangeException(
+                nameof(ttl),
+                ttl,
+                "A TTL of 1 ms to 2^40-1 ms goes with the TTL modes, and with no other."
+            );
         }
 
         return milliseconds;
@@ -42,7 +46,12 @@ public static class NodePath
         }
 
         // Most paths are printable ASCII without a segment that could be empty or dots. The processor finds that out for many characters at once.
-        if (!path.AsSpan().ContainsAnyExceptInRange(' ', '~') && !path.Contains("//", StringComparison.Ordinal) && !path.Contains("/.", StringComparison.Ordinal) && path[^1] != '/')
+        if (
+            !path.AsSpan().ContainsAnyExceptInRange(' ', '~')
+            && !path.Contains("//", StringComparison.Ordinal)
+            && !path.Contains("/.", StringComparison.Ordinal)
+            && path[^1] != '/'
+        )
         {
             return null;
         }

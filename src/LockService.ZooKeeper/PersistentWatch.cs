@@ -32,7 +32,13 @@ public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IDisposable
     private readonly Chroot _chroot;
     private readonly Func<PersistentWatch, CancellationToken, Task> _remove;
 
-    internal PersistentWatch(string path, WatchScope scope, int bufferSize, Chroot chroot, Func<PersistentWatch, CancellationToken, Task> remove)
+    internal PersistentWatch(
+        string path,
+        WatchScope scope,
+        int bufferSize,
+        Chroot chroot,
+        Func<PersistentWatch, CancellationToken, Task> remove
+    )
     {
         Path = path;
         Scope = scope;
@@ -74,9 +80,7 @@ public sealed class PersistentWatch : IAsyncEnumerable<WatchEvent>, IDisposable
         if (!_events.Writer.TryWrite(new WatchEvent(type, _chroot.Strip(serverPath))))
         {
             // What the full buffer holds is outdated by the new look that the gap demands.
-            while (_events.Reader.TryRead(out _))
-            {
-            }
+            while (_events.Reader.TryRead(out _)) { }
 
             ReportGap();
         }

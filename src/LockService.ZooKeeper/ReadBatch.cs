@@ -58,7 +58,9 @@ public sealed class ReadBatchResult
             throw new InvalidOperationException($"Read {index} of the batch was of {(ofChildren ? "data" : "children")}.");
         }
 
-        return result.Error is ErrorCode.Ok or ErrorCode.NoNode ? result : throw new RequestRefusedException(result.Error, result.Part.Path);
+        return result.Error is ErrorCode.Ok or ErrorCode.NoNode
+            ? result
+            : throw new RequestRefusedException(result.Error, result.Part.Path);
     }
 }
 

@@ -23,4 +23,5 @@ public readonly record struct Stat(
     long EphemeralOwner,
     int DataLength,
     int ChildCount,
-    long ChildrenZxid);
+    long ChildrenZxid
+);

@@ -16,7 +16,10 @@ internal sealed class TlsMaterial : IDisposable
     {
         try
         {
-            Authorities = options.AuthorityFile is { } file ? ReadAll(file) : options.CertificateAuthorities is { } given ? [.. given] : null;
+            Authorities =
+                options.AuthorityFile is { } file ? ReadAll(file)
+                : options.CertificateAuthorities is { } given ? [.. given]
+                : null;
             if (options.ClientCertificateFile is not { } certificates)
             {
                 Own = options.ClientCertificate;

@@ -68,12 +68,18 @@ public sealed record TlsOptions
     {
         if (AuthorityFile is not null && CertificateAuthorities is not null)
         {
-            throw new ArgumentException($"Set {nameof(CertificateAuthorities)} or {nameof(AuthorityFile)}, not both.", nameof(AuthorityFile));
+            throw new ArgumentException(
+                $"Set {nameof(CertificateAuthorities)} or {nameof(AuthorityFile)}, not both.",
+                nameof(AuthorityFile)
+            );
         }
 
         if (ClientCertificateFile is not null && ClientCertificate is not null)
         {
-            throw new ArgumentException($"Set {nameof(ClientCertificate)} or {nameof(ClientCertificateFile)}, not both.", nameof(ClientCertificateFile));
+            throw new ArgumentException(
+                $"Set {nameof(ClientCertificate)} or {nameof(ClientCertificateFile)}, not both.",
+                nameof(ClientCertificateFile)
+            );
         }
 
         if (ClientKeyFile is not null && ClientCertificateFile is null)
@@ -83,7 +89,11 @@ public sealed record TlsOptions
 
         if (Protocols == SslProtocols.None || (Protocols & ~(SslProtocols.Tls12 | SslProtocols.Tls13)) != 0)
         {
-            throw new ArgumentOutOfRangeException(nameof(Protocols), Protocols, "Only TLS 1.2 and TLS 1.3 are possible, and one of them must be.");
+            throw new ArgumentOutOfRangeException(
+                nameof(Protocols),
+                Protocols,
+                "Only TLS 1.2 and TLS 1.3 are possible, and one of them must be."
+            );
         }
 
         if (CertificateAuthorities is { Count: 0 })

@@ -15,12 +15,24 @@ public sealed class Transaction
     public int Count => Parts.Count;
 
     /// <summary>The parts, with the list for nodes that were given none: those have <see cref="Acl.Open"/> itself, never a copy of it.</summary>
-    internal TransactionPart[] PartsWith(IReadOnlyList<Acl> newNodeAcl) => ReferenceEquals(newNodeAcl, Acl.Open)
-        ? [.. Parts]
-        : [.. Parts.Select(part => part is TransactionPart.Create create && ReferenceEquals(create.Acl, Acl.Open) ? create with { Acl = newNodeAcl } : part)];
+    internal TransactionPart[] PartsWith(IReadOnlyList<Acl> newNodeAcl) =>
+        ReferenceEquals(newNodeAcl, Acl.Open)
+            ? [.. Parts]
+            :
+            [
+                .. Parts.Select(part =>
+                    part is TransactionPart.Create create && ReferenceEquals(create.Acl, Acl.Open) ? create with { Acl = newNodeAcl } : part
+                ),
+            ];
 
     /// <summary>Adds the creation of a node. See <see cref="ZooKeeperClient.CreateAsync"/> for the parameters.</summary>
-    public Transaction Create(string path, ReadOnlyMemory<byte> data, CreateMode mode, IReadOnlyList<Acl>? acl = null, TimeSpan ttl = default)
+    public Transaction Create(
+        string path,
+        ReadOnlyMemory<byte> data,
+        CreateMode mode,
+        IReadOnlyList<Acl>? acl = null,
+        TimeSpan ttl = default
+    )
     {
         NodePath.ThrowIfInvalid(path, NodePath.IsSequential(mode));
         Parts.Add(new TransactionPart.Create(path, data, mode, Acl.Copy(acl), NodePath.TtlMilliseconds(mode, ttl)));
@@ -63,7 +75,8 @@ public sealed class Transaction
 
 internal abstract record TransactionPart(string Path)
 {
-    internal sealed record Create(string Path, ReadOnlyMemory<byte> Data, CreateMode Mode, IReadOnlyList<Acl> Acl, long TtlMs) : TransactionPart(Path);
+    internal sealed record Create(string Path, ReadOnlyMemory<byte> Data, CreateMode Mode, IReadOnlyList<Acl> Acl, long TtlMs)
+        : TransactionPart(Path);
 
     internal sealed record Delete(string Path, int Version) : TransactionPart(Path);
 

@@ -47,10 +47,14 @@ public static class UsageOperations
 
         // Together: a server that has the limits and not the sums complains of every change.
         var both = new Transaction();
-        both.Create($"{quota}/{Sums}", default, CreateMode.Persistent).Create($"{quota}/{Limits}", "count=-1,bytes=-1"u8.ToArray(), CreateMode.Persistent);
-        TransactionResult result = await client.Send<MultiMessage, TransactionResult>(
-            new MultiMessage(s_none, both.PartsWith(client.NewNodeAcl)), quota, cancellation).ConfigureAwait(false);
-        return result.Committed || result.Error == ErrorCode.NodeExists ? $"{quota}/{Sums}" : throw new RequestRefusedException(result.Error, quota);
+        both.Create($"{quota}/{Sums}", default, CreateMode.Persistent)
+            .Create($"{quota}/{Limits}", "count=-1,bytes=-1"u8.ToArray(), CreateMode.Persistent);
+        TransactionResult result = await client
+            .Send<MultiMessage, TransactionResult>(new MultiMessage(s_none, both.PartsWith(client.NewNodeAcl)), quota, cancellation)
+            .ConfigureAwait(false);
+        return result.Committed || result.Error == ErrorCode.NodeExists
+            ? $"{quota}/{Sums}"
+            : throw new RequestRefusedException(result.Error, quota);
     }
 
     /// <summary>Reads the sums, as the server in use knows them.</summary>
@@ -69,8 +73,10 @@ public static class UsageOperations
     private static NodeUsage? Parse(string text)
     {
         string[] words = text.Split(',', ';', '=');
-        return words is ["count", var count, "bytes", var bytes, ..]
-            && long.TryParse(count, CultureInfo.InvariantCulture, out long nodes) && long.TryParse(bytes, CultureInfo.InvariantCulture, out long data)
+        return
+            words is ["count", var count, "bytes", var bytes, ..]
+            && long.TryParse(count, CultureInfo.InvariantCulture, out long nodes)
+            && long.TryParse(bytes, CultureInfo.InvariantCulture, out long data)
             ? new NodeUsage(nodes, data)
             : null;
     }
@@ -79,7 +85,12 @@ public static class UsageOperations
     {
         try
         {
-            await client.Send<CreateMessage, CreatedNode>(new CreateMessage(s_none, path, default, CreateMode.Persistent, acl, 0), path, cancellation)
+            await client
+                .Send<CreateMessage, CreatedNode>(
+                    new CreateMessage(s_none, path, default, CreateMode.Persistent, acl, 0),
+                    path,
+                    cancellation
+                )
                 .ConfigureAwait(false);
         }
         catch (RequestRefusedException e) when (e.Code == ErrorCode.NodeExists)

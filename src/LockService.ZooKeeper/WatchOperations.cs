@@ -39,7 +39,12 @@ public static class WatchOperations
     /// </exception>
     /// <exception cref="ZooKeeperException">The watch was not set, or the connection was lost; no watch is left.</exception>
     public static Task<PersistentWatch> AddWatchAsync(
-        this ZooKeeperClient client, string path, WatchScope scope, int bufferSize = 1_000, CancellationToken cancellation = default)
+        this ZooKeeperClient client,
+        string path,
+        WatchScope scope,
+        int bufferSize = 1_000,
+        CancellationToken cancellation = default
+    )
     {
         ArgumentNullException.ThrowIfNull(client);
         NodePath.ThrowIfInvalid(path);
@@ -55,10 +60,18 @@ public static class WatchOperations
     /// </summary>
     /// <exception cref="RequestRefusedException"><see cref="ErrorCode.MarshallingError"/> for a type that the server does not know.</exception>
     public static Task<bool> HasWatchAsync(
-        this ZooKeeperClient client, string path, WatcherType type = WatcherType.Any, CancellationToken cancellation = default)
+        this ZooKeeperClient client,
+        string path,
+        WatcherType type = WatcherType.Any,
+        CancellationToken cancellation = default
+    )
     {
         ArgumentNullException.ThrowIfNull(client);
         NodePath.ThrowIfInvalid(path);
-        return client.Send<CheckWatchesMessage, bool>(new CheckWatchesMessage(client.ServerPath(path), type, remove: false), path, cancellation);
+        return client.Send<CheckWatchesMessage, bool>(
+            new CheckWatchesMessage(client.ServerPath(path), type, remove: false),
+            path,
+            cancellation
+        );
     }
 }

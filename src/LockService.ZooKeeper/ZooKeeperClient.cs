@@ -34,9 +34,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     /// <param name="logger">Receives connection events; never data or passwords.</param>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of its range.</exception>
     public ZooKeeperClient(ZooKeeperOptions options, ILogger<ZooKeeperClient>? logger = null)
-        : this(options, valid => new SessionLoop(valid, logger ?? NullLogger<ZooKeeperClient>.Instance))
-    {
-    }
+        : this(options, valid => new SessionLoop(valid, logger ?? NullLogger<ZooKeeperClient>.Instance)) { }
 
     /// <summary>The same on another kind of session.</summary>
     internal ZooKeeperClient(ZooKeeperOptions options, Func<ZooKeeperOptions, ClientSession> open)
@@ -125,10 +123,18 @@ public sealed class ZooKeeperClient : IAsyncDisposable
         CreateMode mode = CreateMode.Persistent,
         IReadOnlyList<Acl>? acl = null,
         TimeSpan ttl = default,
-        CancellationToken cancellation = default)
+        CancellationToken cancellation = default
+    )
     {
         NodePath.ThrowIfInvalid(path, NodePath.IsSequential(mode));
-        var message = new CreateMessage(_chroot, path, data, mode, acl is null ? _newNodeAcl : Acl.Copy(acl), NodePath.TtlMilliseconds(mode, ttl));
+        var message = new CreateMessage(
+            _chroot,
+            path,
+            data,
+            mode,
+            acl is null ? _newNodeAcl : Acl.Copy(acl),
+            NodePath.TtlMilliseconds(mode, ttl)
+        );
         return Send<CreateMessage, CreatedNode>(message, path, cancellation, data.Length);
     }
 
@@ -158,7 +164,12 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     {
         NodePath.ThrowIfInvalid(path);
         return _watches.ReadAsync<ExistsMessage, Stat?>(
-            static (node, asks) => new ExistsMessage(node, asks), WatchKind.Data, _chroot.Apply(path), path, cancellation);
+            static (node, asks) => new ExistsMessage(node, asks),
+            WatchKind.Data,
+            _chroot.Apply(path),
+            path,
+            cancellation
+        );
     }
 
     /// <summary>Reads a node's data.</summary>
@@ -204,8 +215,15 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     public async Task<Watched<NodeChildren>?> WatchChildrenAsync(string path, CancellationToken cancellation = default)
     {
         NodePath.ThrowIfInvalid(path);
-        Watched<NodeChildren?> read = await _watches.ReadAsync<GetChildrenMessage, NodeChildren?>(
-            static (node, asks) => new GetChildrenMessage(node, asks), WatchKind.Child, _chroot.Apply(path), path, cancellation).ConfigureAwait(false);
+        Watched<NodeChildren?> read = await _watches
+            .ReadAsync<GetChildrenMessage, NodeChildren?>(
+                static (node, asks) => new GetChildrenMessage(node, asks),
+                WatchKind.Child,
+                _chroot.Apply(path),
+                path,
+                cancellation
+            )
+            .ConfigureAwait(false);
         return read.Value is null ? null : new Watched<NodeChildren>(read.Value, read.Watch);
     }
 
@@ -224,7 +242,12 @@ public sealed class ZooKeeperClient : IAsyncDisposable
     public Task<TransactionResult> CommitAsync(Transaction transaction, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        return Send<MultiMessage, TransactionResult>(new MultiMessage(_chroot, transaction.PartsWith(_newNodeAcl)), null, cancellation, transaction.DataLength);
+        return Send<MultiMessage, TransactionResult>(
+            new MultiMessage(_chroot, transaction.PartsWith(_newNodeAcl)),
+            null,
+            cancellation,
+            transaction.DataLength
+        );
     }
 
     /// <summary>Lists the ephemeral nodes of this session whose paths start with a prefix (plain text, not by segments).</summary>

@@ -27,8 +27,11 @@ public abstract class ZooKeeperException : Exception
 public sealed class RequestRefusedException : ZooKeeperException
 {
     internal RequestRefusedException(ErrorCode code, string? path)
-        : base(RequestOutcome.Refused, path is null ? $"ZooKeeper refused the request: {code}." : $"ZooKeeper refused the request on '{path}': {code}.", null) =>
-        Code = code;
+        : base(
+            RequestOutcome.Refused,
+            path is null ? $"ZooKeeper refused the request: {code}." : $"ZooKeeper refused the request on '{path}': {code}.",
+            null
+        ) => Code = code;
 
     /// <summary>The server's error code.</summary>
     public ErrorCode Code { get; }
@@ -38,9 +41,7 @@ public sealed class RequestRefusedException : ZooKeeperException
 public sealed class RequestNotSentException : ZooKeeperException
 {
     internal RequestNotSentException(string reason, Exception? inner = null)
-        : base(RequestOutcome.NotSent, $"The request was not sent: {reason}", inner)
-    {
-    }
+        : base(RequestOutcome.NotSent, $"The request was not sent: {reason}", inner) { }
 }
 
 /// <summary>
@@ -50,9 +51,7 @@ public sealed class RequestNotSentException : ZooKeeperException
 public sealed class OutcomeUnknownException : ZooKeeperException
 {
     internal OutcomeUnknownException(string reason, Exception? inner = null)
-        : base(RequestOutcome.Unknown, $"The outcome of the request is unknown: {reason}", inner)
-    {
-    }
+        : base(RequestOutcome.Unknown, $"The outcome of the request is unknown: {reason}", inner) { }
 }
 
 /// <summary>The session had ended before the request was sent. Nothing was changed; a new client is needed.</summary>
@@ -69,9 +68,7 @@ public sealed class SessionEndedException : ZooKeeperException
 public sealed class RequestTooLargeException : ZooKeeperException
 {
     internal RequestTooLargeException(long size, int limit)
-        : base(RequestOutcome.NotSent, $"The request was not sent: {size} bytes are more than the limit of {limit}.", null)
-    {
-    }
+        : base(RequestOutcome.NotSent, $"The request was not sent: {size} bytes are more than the limit of {limit}.", null) { }
 }
 
 /// <summary>The caller gave up waiting for the answer.</summary>

@@ -10,7 +10,8 @@ namespace LockService.Api.Tests;
 /// <param name="always">Headers of every request.</param>
 internal sealed class Caller(HttpClient http, params (string Name, string Value)[] always)
 {
-    internal Task<Answer> GetAsync(string path, params (string Name, string Value)[] headers) => SendAsync(HttpMethod.Get, path, null, headers);
+    internal Task<Answer> GetAsync(string path, params (string Name, string Value)[] headers) =>
+        SendAsync(HttpMethod.Get, path, null, headers);
 
     internal Task<Answer> PostAsync(string path, string? json = null, params (string Name, string Value)[] headers) =>
         SendAsync(HttpMethod.Post, path, json, headers);
@@ -46,12 +47,18 @@ internal sealed class Caller(HttpClient http, params (string Name, string Value)
         return new Answer(
             response.StatusCode,
             isStream ? "" : await response.Content.ReadAsStringAsync(),
-            response.Headers.Concat(response.Content.Headers).ToDictionary(header => header.Key, header => string.Join(", ", header.Value), StringComparer.OrdinalIgnoreCase));
+            response
+                .Headers.Concat(response.Content.Headers)
+                .ToDictionary(header => header.Key, header => string.Join(", ", header.Value), StringComparer.OrdinalIgnoreCase)
+        );
     }
 
     /// <summary>The path as written: the client resolves no dots and decodes no escapes.</summary>
     private Uri Literal(string path) =>
-        new($"{http.BaseAddress!.GetLeftPart(UriPartial.Authority)}{path}", new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+        new(
+            $"{http.BaseAddress!.GetLeftPart(UriPartial.Authority)}{path}",
+            new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
+        );
 }
 
 /// <summary>What the service answered.</summary>
@@ -90,5 +97,8 @@ internal sealed record Answer(HttpStatusCode Status, string Body, IReadOnlyDicti
 
     /// <summary>Asserts which members the problem complains of.</summary>
     internal void ExpectErrors(params string[] members) =>
-        Assert.Equal(members.Order(StringComparer.Ordinal), Json["errors"]!.AsObject().Select(error => error.Key).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            members.Order(StringComparer.Ordinal),
+            Json["errors"]!.AsObject().Select(error => error.Key).Order(StringComparer.Ordinal)
+        );
 }

@@ -31,10 +31,18 @@ internal sealed class Cluster : IAsyncDisposable
     internal static async Task<Cluster> StartAsync(TestServer zooKeeper, int instances, params string[] settings)
     {
         ServiceProcess[] services = await Task.WhenAll(
-            Enumerable.Range(0, instances).Select(_ => ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, zooKeeper.ConnectString, settings)));
+            Enumerable
+                .Range(0, instances)
+                .Select(_ => ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, zooKeeper.ConnectString, settings))
+        );
         await Task.WhenAll(services.Select(service => service.ReadyAsync()));
-        await Task.WhenAll(services.Select(service => Eventually.TrueAsync(
-            "a change is made", async () => (await service.PostAsync("/v1/counters/first/increment", new { })).Status == HttpStatusCode.OK)));
+        await Task.WhenAll(
+            services.Select(service =>
+                Eventually.TrueAsync("a change is made", async () =>
+                    (await service.PostAsync("/v1/counters/first/increment", new { })).Status == HttpStatusCode.OK
+                )
+            )
+        );
         return new Cluster(zooKeeper, services);
     }
 

@@ -19,7 +19,12 @@ public class ServiceFixture : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await Cluster.StartAsync(await TestServer.StartAnyAsync(), 1, $"--LockService:MaxWaiters={MaxWaiters}", "--LockService:StoreDeadlineMs=20000");
+        _cluster = await Cluster.StartAsync(
+            await TestServer.StartAnyAsync(),
+            1,
+            $"--LockService:MaxWaiters={MaxWaiters}",
+            "--LockService:StoreDeadlineMs=20000"
+        );
         Caller = await NewCallerAsync();
         Tree = await Tree.OpenAsync(_cluster.ZooKeeper.ConnectString);
     }

@@ -28,8 +28,21 @@ internal sealed class Tree : IAsyncDisposable
             level = [.. below.SelectMany(children => children)];
         }
 
-        string[] own = ["/lockservice/instances", "/lockservice/commit", "/lockservice/clock", "/lockservice/secret", "/lockservice/lease-times", "/lockservice/shares"];
-        return [.. paths.Where(path => path != "/lockservice/idempotency" && !own.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal))).Order(StringComparer.Ordinal)];
+        string[] own =
+        [
+            "/lockservice/instances",
+            "/lockservice/commit",
+            "/lockservice/clock",
+            "/lockservice/secret",
+            "/lockservice/lease-times",
+            "/lockservice/shares",
+        ];
+        return
+        [
+            .. paths
+                .Where(path => path != "/lockservice/idempotency" && !own.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
+                .Order(StringComparer.Ordinal),
+        ];
     }
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();

@@ -9,7 +9,13 @@ internal static class ClientComparison
     private const int Rounds = 5;
 
     private static readonly (string Operation, int Count)[] s_work =
-        [("setData", 12_000), ("getData", 30_000), ("exists", 30_000), ("createDelete", 5_000), ("multi", 500)];
+    [
+        ("setData", 12_000),
+        ("getData", 30_000),
+        ("exists", 30_000),
+        ("createDelete", 5_000),
+        ("multi", 500),
+    ];
 
     /// <summary>With the optimizing compiler, as in production: the server shares the processors with the client that is measured.</summary>
     private static readonly ZooKeeperServerOptions s_server = new() { JvmArguments = ["-Xms512m", "-Xmx512m", "-XX:+UseSerialGC"] };
@@ -20,7 +26,9 @@ internal static class ClientComparison
         await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(s_server);
         using LoadProcess java = await JavaProgram.StartAsync("ClientLoad", server.ConnectString);
         using LoadProcess dotnet = await LoadProcess.StartAsync(Environment.ProcessPath!, "client-load", server.ConnectString);
-        Console.WriteLine("| operation | requests/s | Java client | ratio | CPU µs/request | Java client | ratio | allocated bytes/request |");
+        Console.WriteLine(
+            "| operation | requests/s | Java client | ratio | CPU µs/request | Java client | ratio | allocated bytes/request |"
+        );
         Console.WriteLine("|---|---|---|---|---|---|---|---|");
         foreach ((string operation, int count) in s_work.Where(work => operations.Length == 0 || operations.Contains(work.Operation)))
         {
@@ -48,8 +56,11 @@ internal static class ClientComparison
         }
 
         (Measurement o, Measurement t) = (Measurement.Median(ours), Measurement.Median(theirs));
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"| {operation} | {o.PerSecond:N0} | {t.PerSecond:N0} | {o.PerSecond / t.PerSecond:F2} | {o.CpuMicroseconds:F1} | {t.CpuMicroseconds:F1} | {o.CpuMicroseconds / t.CpuMicroseconds:F2} | {o.AllocatedBytes:N0} |"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"| {operation} | {o.PerSecond:N0} | {t.PerSecond:N0} | {o.PerSecond / t.PerSecond:F2} | {o.CpuMicroseconds:F1} | {t.CpuMicroseconds:F1} | {o.CpuMicroseconds / t.CpuMicroseconds:F2} | {o.AllocatedBytes:N0} |"
+            )
+        );
     }
 }

@@ -41,13 +41,17 @@ internal static class ClientLoad
         long allocatedBefore = GC.GetTotalAllocatedBytes();
         long start = TimeProvider.System.GetTimestamp();
         int next = 0;
-        await Task.WhenAll(Enumerable.Range(0, InFlight).Select(async lane =>
-        {
-            while (Interlocked.Increment(ref next) <= count)
-            {
-                await send(lane).ConfigureAwait(false);
-            }
-        }));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, InFlight)
+                .Select(async lane =>
+                {
+                    while (Interlocked.Increment(ref next) <= count)
+                    {
+                        await send(lane).ConfigureAwait(false);
+                    }
+                })
+        );
         double seconds = TimeProvider.System.GetElapsedTime(start).TotalSeconds;
         self.Refresh();
         double cpu = (self.TotalProcessorTime - cpuBefore).TotalMicroseconds / count;

@@ -19,7 +19,10 @@ public class CodecBenchmarks : IDisposable
     private static readonly byte[] s_data = new byte[100];
     private static readonly Chroot s_chroot = new("");
     private readonly JuteWriter _writer = new();
-    private readonly MultiMessage _multi = new(s_chroot, [.. Enumerable.Range(0, 100).Select(_ => new TransactionPart.SetData(Path, s_data, -1))]);
+    private readonly MultiMessage _multi = new(
+        s_chroot,
+        [.. Enumerable.Range(0, 100).Select(_ => new TransactionPart.SetData(Path, s_data, -1))]
+    );
     private readonly byte[] _stat = Reply(WriteStat);
     private readonly byte[] _nodeData = Reply(writer =>
     {
@@ -53,7 +56,8 @@ public class CodecBenchmarks : IDisposable
     internal static int Run()
     {
         // In this process: the generated projects of the default toolchain would have to follow this repository's build rules.
-        IConfig config = ManualConfig.CreateEmpty()
+        IConfig config = ManualConfig
+            .CreateEmpty()
             .AddJob(Job.ShortRun.WithToolchain(InProcessEmitToolchain.Instance))
             .AddDiagnoser(MemoryDiagnoser.Default)
             .AddColumnProvider(DefaultColumnProviders.Instance)

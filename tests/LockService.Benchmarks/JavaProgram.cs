@@ -9,8 +9,14 @@ internal static class JavaProgram
 
     private static readonly string[] s_zooKeeperJars =
     [
-        "zookeeper.jar", "zookeeper-jute.jar", "slf4j-api.jar", "slf4j-nop.jar",
-        "netty-handler.jar", "netty-transport.jar", "netty-common.jar", "netty-buffer.jar",
+        "zookeeper.jar",
+        "zookeeper-jute.jar",
+        "slf4j-api.jar",
+        "slf4j-nop.jar",
+        "netty-handler.jar",
+        "netty-transport.jar",
+        "netty-common.jar",
+        "netty-buffer.jar",
     ];
 
     /// <summary>Compiles and starts it.</summary>
@@ -23,10 +29,15 @@ internal static class JavaProgram
         string classes = Path.Combine(AppContext.BaseDirectory, "java", "classes");
         Directory.CreateDirectory(classes);
         string classPath = string.Join(':', s_zooKeeperJars.Concat(jars).Select(jar => Path.Combine(Jars, jar)).Append(classes));
-        using Process javac = Process.Start("javac", ["-cp", classPath, "-d", classes, Path.Combine(AppContext.BaseDirectory, "java", name + ".java")]);
+        using Process javac = Process.Start(
+            "javac",
+            ["-cp", classPath, "-d", classes, Path.Combine(AppContext.BaseDirectory, "java", name + ".java")]
+        );
         await javac.WaitForExitAsync();
         return javac.ExitCode == 0
             ? await LoadProcess.StartAsync("java", "-cp", classPath, name, connectString)
-            : throw new InvalidOperationException($"{name}.java could not be compiled; Debian's packages libzookeeper-java, libcurator-recipes-java and default-jdk-headless are needed.");
+            : throw new InvalidOperationException(
+                $"{name}.java could not be compiled; Debian's packages libzookeeper-java, libcurator-recipes-java and default-jdk-headless are needed."
+            );
     }
 }

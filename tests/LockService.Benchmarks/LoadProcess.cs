@@ -10,8 +10,12 @@ namespace LockService.Benchmarks;
 internal readonly record struct Measurement(double PerSecond, double CpuMicroseconds, double AllocatedBytes)
 {
     /// <summary>The median of each figure.</summary>
-    internal static Measurement Median(IReadOnlyCollection<Measurement> rounds) => new(
-        Middle(rounds.Select(r => r.PerSecond)), Middle(rounds.Select(r => r.CpuMicroseconds)), Middle(rounds.Select(r => r.AllocatedBytes)));
+    internal static Measurement Median(IReadOnlyCollection<Measurement> rounds) =>
+        new(
+            Middle(rounds.Select(r => r.PerSecond)),
+            Middle(rounds.Select(r => r.CpuMicroseconds)),
+            Middle(rounds.Select(r => r.AllocatedBytes))
+        );
 
     private static double Middle(IEnumerable<double> values)
     {
@@ -29,7 +33,8 @@ internal sealed class LoadProcess : IDisposable
 
     internal int Id => _process.Id;
 
-    internal static Task<LoadProcess> StartAsync(string command, params string[] arguments) => StartAsync(new ProcessStartInfo(command, arguments));
+    internal static Task<LoadProcess> StartAsync(string command, params string[] arguments) =>
+        StartAsync(new ProcessStartInfo(command, arguments));
 
     internal static async Task<LoadProcess> StartAsync(ProcessStartInfo start)
     {

@@ -20,7 +20,11 @@ internal static class Machine
     /// <summary>A Debian package and its version.</summary>
     private static string VersionOf(string package)
     {
-        var start = new ProcessStartInfo("dpkg-query", ["-W", "-f", "${Package} ${Version}", package]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo("dpkg-query", ["-W", "-f", "${Package} ${Version}", package])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         using Process query = Process.Start(start)!;
         string version = query.StandardOutput.ReadToEnd();
         query.WaitForExit();

@@ -40,7 +40,10 @@ internal sealed record PeerOptions
                 "--seconds" => options with { Duration = TimeSpan.FromSeconds(Positive(pair[0], value)) },
                 "--rows" => options with { Rows = value == "targets" ? AllRows.Targets : value.Split(',') },
                 "--instances" => options with { Instances = (int)Positive(pair[0], value) },
-                "--against" => options with { Against = File.Exists(value) ? Path.GetFullPath(value) : throw new ArgumentException($"There is no file {value}.") },
+                "--against" => options with
+                {
+                    Against = File.Exists(value) ? Path.GetFullPath(value) : throw new ArgumentException($"There is no file {value}."),
+                },
                 "--markdown" => options with { Markdown = value },
                 _ => throw new ArgumentException($"There is no option {pair[0]}."),
             };

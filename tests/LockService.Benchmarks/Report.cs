@@ -23,9 +23,10 @@ internal sealed class Report(PeerOptions options)
     /// <summary>One round in words.</summary>
     internal static string Details(Figure figure)
     {
-        string cpu = figure.LoadMicroseconds > 0
-            ? Text($", CPU per request {figure.ServerMicroseconds:F1} µs in the server, {figure.LoadMicroseconds:F1} µs in the load")
-            : "";
+        string cpu =
+            figure.LoadMicroseconds > 0
+                ? Text($", CPU per request {figure.ServerMicroseconds:F1} µs in the server, {figure.LoadMicroseconds:F1} µs in the load")
+                : "";
         return Text($"{figure.PerSecond:N0}/s{cpu}{Errors(figure)}{(figure.FirstError is { } first ? $", the first: {first}" : "")}");
     }
 
@@ -34,17 +35,29 @@ internal sealed class Report(PeerOptions options)
     {
         (Figure our, Figure their) = (Figure.Median(ours), Figure.Median(theirs));
         string target = against.Target is { } atLeast ? Text($"≥ {atLeast}x") : "";
-        Add(Line(row.Title, Text($"{our.PerSecond:N0}{Errors(our)}"), against, Text($"{their.PerSecond:N0}{Errors(their)}"), our.PerSecond / their.PerSecond, target));
+        Add(
+            Line(
+                row.Title,
+                Text($"{our.PerSecond:N0}{Errors(our)}"),
+                against,
+                Text($"{their.PerSecond:N0}{Errors(their)}"),
+                our.PerSecond / their.PerSecond,
+                target
+            )
+        );
         _loadMicroseconds.AddRange(((double[])[our.LoadMicroseconds, their.LoadMicroseconds]).Where(time => time > 0));
         if (against.CpuLimit is { } atMost)
         {
-            Add(Line(
-                $"CPU per request, {row.Title}",
-                Text($"{our.ServerMicroseconds:F1} µs"),
-                against,
-                Text($"{their.ServerMicroseconds:F1} µs"),
-                our.ServerMicroseconds / their.ServerMicroseconds,
-                Text($"≤ {atMost}x")));
+            Add(
+                Line(
+                    $"CPU per request, {row.Title}",
+                    Text($"{our.ServerMicroseconds:F1} µs"),
+                    against,
+                    Text($"{their.ServerMicroseconds:F1} µs"),
+                    our.ServerMicroseconds / their.ServerMicroseconds,
+                    Text($"≤ {atMost}x")
+                )
+            );
         }
     }
 
@@ -88,7 +101,9 @@ internal sealed class Report(PeerOptions options)
         }
 
         // Runs of which no line is left have nothing more to tell.
-        IEnumerable<string> feet = before.Where(line => IsFoot(line) && table.Exists(row => row.EndsWith($" {RunOf(line)} |", StringComparison.Ordinal)));
+        IEnumerable<string> feet = before.Where(line =>
+            IsFoot(line) && table.Exists(row => row.EndsWith($" {RunOf(line)} |", StringComparison.Ordinal))
+        );
         text.RemoveRange(begin + 1, end - begin - 1);
         text.InsertRange(begin + 1, [.. s_head, .. table, "", .. feet, Foot()]);
         File.WriteAllLines(path, text);
@@ -111,10 +126,15 @@ internal sealed class Report(PeerOptions options)
 
     private string Foot()
     {
-        string load = _loadMicroseconds.Count == 0
-            ? ""
-            : Text($" The HTTP load generator took {_loadMicroseconds.Min():F1} to {_loadMicroseconds.Max():F1} µs of CPU per request, on the same cores.");
-        return Text($"- {_run}; {Machine.Describe()} Medians of {options.Rounds} rounds of {options.Duration.TotalSeconds} s after a warm-up, by turns; {options.Instances} instance(s) of the service; one ZooKeeper and one etcd, each answering when the disk has it.{load}");
+        string load =
+            _loadMicroseconds.Count == 0
+                ? ""
+                : Text(
+                    $" The HTTP load generator took {_loadMicroseconds.Min():F1} to {_loadMicroseconds.Max():F1} µs of CPU per request, on the same cores."
+                );
+        return Text(
+            $"- {_run}; {Machine.Describe()} Medians of {options.Rounds} rounds of {options.Duration.TotalSeconds} s after a warm-up, by turns; {options.Instances} instance(s) of the service; one ZooKeeper and one etcd, each answering when the disk has it.{load}"
+        );
     }
 
     private static string Text(FormattableString text) => FormattableString.Invariant(text);

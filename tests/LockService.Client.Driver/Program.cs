@@ -9,7 +9,9 @@ Dictionary<string, LeaseHandle> held = [];
 while (await Console.In.ReadLineAsync() is { } line)
 {
     JsonObject step = JsonNode.Parse(line)!.AsObject();
-    using var patience = new CancellationTokenSource(step["cancelAfterMs"] is { } time ? TimeSpan.FromMilliseconds((double)time) : Timeout.InfiniteTimeSpan);
+    using var patience = new CancellationTokenSource(
+        step["cancelAfterMs"] is { } time ? TimeSpan.FromMilliseconds((double)time) : Timeout.InfiniteTimeSpan
+    );
     JsonObject answer;
     try
     {
@@ -21,7 +23,10 @@ while (await Console.In.ReadLineAsync() is { } line)
     }
     catch (Exception e)
     {
-        answer = new() { ["error"] = e is OperationCanceledException ? "Cancelled" : e.GetType().Name.Replace("Exception", "", StringComparison.Ordinal) };
+        answer = new()
+        {
+            ["error"] = e is OperationCanceledException ? "Cancelled" : e.GetType().Name.Replace("Exception", "", StringComparison.Ordinal),
+        };
     }
     Console.WriteLine(answer.ToJsonString());
 }
@@ -33,7 +38,13 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
     {
         case "open":
             Uri[] urls = [.. step["urls"]!.AsArray().Select(url => new Uri((string)url!))];
-            var options = new LockServiceOptions { Url = urls[0], OtherUrls = urls[1..], Key = (string?)step["key"], RetryTimeout = Time("retryTimeoutMs", 30_000) };
+            var options = new LockServiceOptions
+            {
+                Url = urls[0],
+                OtherUrls = urls[1..],
+                Key = (string?)step["key"],
+                RetryTimeout = Time("retryTimeoutMs", 30_000),
+            };
             client = new LockServiceClient(options with { Owner = (string?)step["owner"] ?? options.Owner });
             return [];
         case "close":
@@ -42,13 +53,25 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
         case "lock":
             return Keep(await client.Locks.AcquireAsync(name, new() { Ttl = ttl, Wait = wait }, stop));
         case "semaphore":
-            return Keep(await client.Semaphores.AcquireAsync(name, new() { Ttl = ttl, Wait = wait, Permits = (int?)step["permits"] ?? 1 }, stop));
+            return Keep(
+                await client.Semaphores.AcquireAsync(
+                    name,
+                    new()
+                    {
+                        Ttl = ttl,
+                        Wait = wait,
+                        Permits = (int?)step["permits"] ?? 1,
+                    },
+                    stop
+                )
+            );
         case "campaign":
             return Keep(await client.Elections.LeadAsync(name, "driver", new() { Ttl = ttl, Wait = wait }, stop));
         case "lease":
             return new() { ["held"] = held[name].IsHeld, ["remainingMs"] = held[name].Remaining.TotalMilliseconds };
         case "lost":
-            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, held[name].Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, held[name].Lost)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return [];
         case "release":
             await held[name].DisposeAsync();
@@ -58,9 +81,15 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
         case "counter":
             return new() { ["value"] = (await client.Counters.FindAsync(name, stop))!.Value };
         case "put":
-            return await client.Configuration.TryPutAsync(name, Json("value").Utf8.ToArray(), (string?)step["etag"], cancellation: stop) is null ? Refusal(ErrorCodes.PreconditionFailed) : [];
+            return
+                await client.Configuration.TryPutAsync(name, Json("value").Utf8.ToArray(), (string?)step["etag"], cancellation: stop)
+                    is null
+                ? Refusal(ErrorCodes.PreconditionFailed)
+                : [];
         case "get":
-            return await client.Configuration.FindAsync(name, stop) is { } found ? new() { ["value"] = JsonNode.Parse(found.Bytes), ["etag"] = found.Tag } : Refusal(ErrorCodes.NotFound);
+            return await client.Configuration.FindAsync(name, stop) is { } found
+                ? new() { ["value"] = JsonNode.Parse(found.Bytes), ["etag"] = found.Tag }
+                : Refusal(ErrorCodes.NotFound);
         case "enqueue":
             await client.Queues.EnqueueAsync(name, Json("body"), stop);
             return [];
@@ -68,7 +97,12 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
             JsonArray bodies = [];
             using (var enough = new CancellationTokenSource())
             {
-                await client.Queues.WorkAsync(name, HandleAsync, new() { Lease = Time("leaseMs", 30_000), FirstPause = TimeSpan.FromMilliseconds(100) }, enough.Token);
+                await client.Queues.WorkAsync(
+                    name,
+                    HandleAsync,
+                    new() { Lease = Time("leaseMs", 30_000), FirstPause = TimeSpan.FromMilliseconds(100) },
+                    enough.Token
+                );
                 async Task HandleAsync(MessageReply message, CancellationToken lost)
                 {
                     bodies.Add(JsonNode.Parse(message.Body.Utf8.Span));
@@ -79,12 +113,29 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
             }
             return new() { ["bodies"] = bodies };
         case "take":
-            TakeRateLimitReply taken = await client.RateLimits.TakeAsync(name, new() { Limit = (long)step["limit"]!, WindowMs = (long)step["windowMs"]!, WaitMs = (long)wait.TotalMilliseconds }, stop);
+            TakeRateLimitReply taken = await client.RateLimits.TakeAsync(
+                name,
+                new()
+                {
+                    Limit = (long)step["limit"]!,
+                    WindowMs = (long)step["windowMs"]!,
+                    WaitMs = (long)wait.TotalMilliseconds,
+                },
+                stop
+            );
             return taken.Allowed ? new() { ["remaining"] = taken.Remaining } : Refusal(RateLimitErrorCodes.RateLimited, taken.RetryAfterMs);
         case "pass":
             return new() { ["highest"] = (await client.Fences.PassAsync(name, (long)step["fencingToken"]!, stop)).Highest };
         default:
-            return new() { ["names"] = new JsonArray([.. await client.Locks.ListAsync((string?)step["prefix"] ?? "", stop).Select(one => (JsonNode)one.Name).ToArrayAsync(stop)]) };
+            return new()
+            {
+                ["names"] = new JsonArray([
+                    .. await client
+                        .Locks.ListAsync((string?)step["prefix"] ?? "", stop)
+                        .Select(one => (JsonNode)one.Name)
+                        .ToArrayAsync(stop),
+                ]),
+            };
     }
     TimeSpan Time(string member, double otherwise) => TimeSpan.FromMilliseconds((double?)step[member] ?? otherwise);
     JsonText Json(string member) => new(Encoding.UTF8.GetBytes(step[member]?.ToJsonString() ?? "null"));
@@ -94,7 +145,20 @@ async Task<JsonObject> PlayAsync(JsonObject step, string name, CancellationToken
 static JsonObject Refusal(string code, long? retryAfterMs = null, bool passes = false)
 {
     string pascal = string.Concat(code.Split('-').Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
-    string error = code == ErrorCodes.Unauthenticated ? "Unauthorized" : passes && code != ErrorCodes.OutcomeUnknown ? "Unavailable"
-        : "LockHeld NoPermits NotElected RateLimited StaleToken NotFound PreconditionFailed Forbidden LeaseLost OutcomeUnknown".Split(' ').Contains(pascal) ? pascal : "ServiceError";
-    return retryAfterMs is null ? new() { ["error"] = error, ["code"] = code } : new() { ["error"] = error, ["code"] = code, ["retryAfterMs"] = retryAfterMs };
+    string error =
+        code == ErrorCodes.Unauthenticated ? "Unauthorized"
+        : passes && code != ErrorCodes.OutcomeUnknown ? "Unavailable"
+        : "LockHeld NoPermits NotElected RateLimited StaleToken NotFound PreconditionFailed Forbidden LeaseLost OutcomeUnknown"
+            .Split(' ')
+            .Contains(pascal)
+            ? pascal
+        : "ServiceError";
+    return retryAfterMs is null
+        ? new() { ["error"] = error, ["code"] = code }
+        : new()
+        {
+            ["error"] = error,
+            ["code"] = code,
+            ["retryAfterMs"] = retryAfterMs,
+        };
 }

@@ -42,7 +42,8 @@ public sealed class BrittleService : IAsyncLifetime
         Link.Retarget(_process.Address.Port);
     }
 
-    internal LockServiceClient NewClient(HttpMessageHandler? handler = null) => new(new LockServiceOptions { Url = Address, Handler = handler });
+    internal LockServiceClient NewClient(HttpMessageHandler? handler = null) =>
+        new(new LockServiceOptions { Url = Address, Handler = handler });
 
     public async Task DisposeAsync()
     {
@@ -53,11 +54,18 @@ public sealed class BrittleService : IAsyncLifetime
 
     private async Task<ServiceProcess> StartAsync()
     {
-        ServiceProcess process = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, "", $"--LockService:DataDirectory={_data.FullName}/data");
+        ServiceProcess process = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            "",
+            $"--LockService:DataDirectory={_data.FullName}/data"
+        );
         await process.ReadyAsync();
         await Eventually.TrueAsync("a change is made", async () =>
         {
-            using HttpResponseMessage answer = await process.Http.PostAsync(new Uri("/v1/counters/first/increment", UriKind.Relative), null);
+            using HttpResponseMessage answer = await process.Http.PostAsync(
+                new Uri("/v1/counters/first/increment", UriKind.Relative),
+                null
+            );
             return answer.StatusCode == HttpStatusCode.OK;
         });
         return process;

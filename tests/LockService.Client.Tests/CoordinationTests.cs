@@ -26,7 +26,15 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
         Assert.Equal(["c"], Assert.IsType<BarrierIncompleteProblem>(alone.Problem).Arrived);
 
         Task<GenerationReply> ArriveAsync(string participant, long waitMs = 30_000) =>
-            _client.Barriers.ArriveAsync("start", new ArriveRequest { Participant = participant, Parties = 2, WaitMs = waitMs });
+            _client.Barriers.ArriveAsync(
+                "start",
+                new ArriveRequest
+                {
+                    Participant = participant,
+                    Parties = 2,
+                    WaitMs = waitMs,
+                }
+            );
     }
 
     [Fact]
@@ -114,8 +122,19 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
         {
             Then =
             [
-                new() { Enqueue = new EnqueueOperation { Queue = "orders", Body = Json("7") } },
-                new() { Increment = new IncrementOperation { Counter = "stock", By = -1, Min = 0 } },
+                new()
+                {
+                    Enqueue = new EnqueueOperation { Queue = "orders", Body = Json("7") },
+                },
+                new()
+                {
+                    Increment = new IncrementOperation
+                    {
+                        Counter = "stock",
+                        By = -1,
+                        Min = 0,
+                    },
+                },
             ],
         };
 
@@ -132,10 +151,18 @@ public sealed class CoordinationTests(BrittleService service) : IAsyncLifetime
     [Fact]
     public async Task Several_limits_are_taken_together()
     {
-        RateLimitToTake One(string name, long limit) => new() { Name = name, Limit = limit, WindowMs = 60_000 };
+        RateLimitToTake One(string name, long limit) =>
+            new()
+            {
+                Name = name,
+                Limit = limit,
+                WindowMs = 60_000,
+            };
 
         IReadOnlyList<TakeRateLimitReply> taken = await _client.RateLimits.TakeAllAsync([One("mails", 1), One("all", 10)]);
-        LockServiceException refused = await Assert.ThrowsAsync<LockServiceException>(() => _client.RateLimits.TakeAllAsync([One("all", 10), One("mails", 1)]));
+        LockServiceException refused = await Assert.ThrowsAsync<LockServiceException>(() =>
+            _client.RateLimits.TakeAllAsync([One("all", 10), One("mails", 1)])
+        );
 
         Assert.Equal([0L, 9L], taken.Select(one => one.Remaining));
         Assert.Equal("mails", Assert.IsType<RateLimitedProblem>(refused.Problem).Name);

@@ -28,7 +28,11 @@ public sealed class DocumentTests(BrittleService service)
         {
             await using var client = new LockServiceClient(new LockServiceOptions { Url = url });
 
-            await using LockHandle? handle = await client.Locks.TryAcquireAsync("report", new LockOptions { Wait = TimeSpan.FromSeconds(10) }, cancellation);
+            await using LockHandle? handle = await client.Locks.TryAcquireAsync(
+                "report",
+                new LockOptions { Wait = TimeSpan.FromSeconds(10) },
+                cancellation
+            );
             if (handle is null)
             {
                 return "somebody else makes the report";
@@ -75,12 +79,20 @@ public sealed class DocumentTests(BrittleService service)
         CancellationToken cancellation = stop.Token;
         await using LockServiceClient client = service.NewClient();
 
-        await using PermitHandle? permit = await client.Semaphores.TryAcquireAsync("licences", new PermitOptions { Limit = 5 }, cancellation);
+        await using PermitHandle? permit = await client.Semaphores.TryAcquireAsync(
+            "licences",
+            new PermitOptions { Limit = 5 },
+            cancellation
+        );
 
         await using LeadHandle? lead = await client.Elections.TryLeadAsync("scheduler", candidate: "node-3", cancellation: cancellation);
 
         await using MemberHandle member = await client.Groups.JoinAsync("workers", "worker-3", cancellation: cancellation);
-        Task sharing = member.ShareWorkAsync(64, (partition, end) => ImportAsync(partition.Partition, partition.FencingToken, end), cancellation);
+        Task sharing = member.ShareWorkAsync(
+            64,
+            (partition, end) => ImportAsync(partition.Partition, partition.FencingToken, end),
+            cancellation
+        );
 
         await Eventually.TrueAsync("all partitions are worked on", () =>
         {
@@ -111,7 +123,12 @@ public sealed class DocumentTests(BrittleService service)
         {
             await client.Queues.EnqueueAsync("mail", new JsonText("""{"to":"ada"}"""u8.ToArray()), cancellation);
 
-            await client.Queues.WorkAsync("mail", (message, lost) => SendAsync(message.Body.ToString(), lost), new WorkerOptions { Concurrency = 4 }, cancellation);
+            await client.Queues.WorkAsync(
+                "mail",
+                (message, lost) => SendAsync(message.Body.ToString(), lost),
+                new WorkerOptions { Concurrency = 4 },
+                cancellation
+            );
         }
     }
 
@@ -128,7 +145,11 @@ public sealed class DocumentTests(BrittleService service)
 
         async Task<string?> SendSmsAsync(CancellationToken cancellation)
         {
-            TakeRateLimitReply taken = await client.RateLimits.TakeAsync("sms", new TakeRateLimitRequest { Limit = 10, WindowMs = 60_000 }, cancellation);
+            TakeRateLimitReply taken = await client.RateLimits.TakeAsync(
+                "sms",
+                new TakeRateLimitRequest { Limit = 10, WindowMs = 60_000 },
+                cancellation
+            );
             if (!taken.Allowed)
             {
                 return $"come again in {taken.RetryAfterMs} ms";
@@ -181,7 +202,10 @@ public sealed class DocumentTests(BrittleService service)
         string document = await File.ReadAllTextAsync(Repository.File("docs/dotnet-client.md"));
         string tests = Flush(await File.ReadAllTextAsync(Repository.File("tests/LockService.Client.Tests/DocumentTests.cs")));
 
-        string[] examples = [.. Regex.Matches(document, "```csharp\n(.*?)```", RegexOptions.Singleline).Select(block => Flush(block.Groups[1].Value))];
+        string[] examples =
+        [
+            .. Regex.Matches(document, "```csharp\n(.*?)```", RegexOptions.Singleline).Select(block => Flush(block.Groups[1].Value)),
+        ];
 
         Assert.Equal(10, examples.Length);
         Assert.All(examples, example => Assert.Contains(example, tests, StringComparison.Ordinal));

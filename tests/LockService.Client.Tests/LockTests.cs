@@ -119,7 +119,15 @@ public sealed class LockTests(BrittleService service)
         await using LockServiceClient client = service.NewClient(late);
 
         await using LockHandle? held = await client.Locks.TryAcquireAsync(
-            "late", new LockOptions { MinHold = TimeSpan.FromDays(1), Ttl = ttl, Margin = ttl / 2, Wait = TimeSpan.FromSeconds(30) });
+            "late",
+            new LockOptions
+            {
+                MinHold = TimeSpan.FromDays(1),
+                Ttl = ttl,
+                Margin = ttl / 2,
+                Wait = TimeSpan.FromSeconds(30),
+            }
+        );
 
         Assert.True(late.HasCome);
         Assert.NotNull(held);
@@ -136,7 +144,9 @@ public sealed class LockTests(BrittleService service)
             held.Add((await client.Locks.TryAcquireAsync($"many:{i}", new LockOptions { Ttl = TimeSpan.FromSeconds(15) }))!);
         }
 
-        await Eventually.TrueAsync("all are renewed", () => held.TrueForAll(one => renewals.Bodies.Any(body => body.Contains(one.LeaseId, StringComparison.Ordinal))));
+        await Eventually.TrueAsync("all are renewed", () =>
+            held.TrueForAll(one => renewals.Bodies.Any(body => body.Contains(one.LeaseId, StringComparison.Ordinal)))
+        );
 
         Assert.InRange(renewals.Bodies.Count, 1, 7);
         Assert.All(held, one => Assert.True(one.IsHeld));
@@ -200,7 +210,11 @@ public sealed class LockTests(BrittleService service)
             await (await waiting)!.DisposeAsync();
         }
 
-        await Eventually.TrueAsync("the lock is free", async () => await client.Locks.GetAsync("leave") is { Held: false, QueueLength: 0 }, TimeSpan.FromSeconds(20));
+        await Eventually.TrueAsync(
+            "the lock is free",
+            async () => await client.Locks.GetAsync("leave") is { Held: false, QueueLength: 0 },
+            TimeSpan.FromSeconds(20)
+        );
     }
 
     [Fact]
@@ -225,13 +239,17 @@ public sealed class LockTests(BrittleService service)
         await using LockHandle kept = (await client.Locks.TryAcquireAsync("taken:kept", day))!;
         await using LockHandle one = (await client.Locks.TryAcquireAsync("taken:one", day))!;
         await using LockHandle several = (await client.Locks.TryAcquireAllAsync(["taken:2", "taken:3"], day))!;
-        await using PermitHandle permit = (await client.Semaphores.TryAcquireAsync("taken:permits", new PermitOptions { Limit = 1, Ttl = day.Ttl }))!;
+        await using PermitHandle permit = (
+            await client.Semaphores.TryAcquireAsync("taken:permits", new PermitOptions { Limit = 1, Ttl = day.Ttl })
+        )!;
 
         await client.Locks.ForceReleaseAsync("taken:one");
         await Eventually.TrueAsync("the holder of one lock knows", () => one.Lost.IsCancellationRequested);
         service.Link.Cut();
         await client.Locks.ForceReleaseAsync("taken:3");
-        await Eventually.TrueAsync("the holder of several locks knows, although the stream was cut", () => several.Lost.IsCancellationRequested);
+        await Eventually.TrueAsync("the holder of several locks knows, although the stream was cut", () =>
+            several.Lost.IsCancellationRequested
+        );
 
         Assert.True(kept.IsHeld && permit.IsHeld);
         Assert.InRange(streams.Count, 1, 3);
@@ -252,7 +270,9 @@ public sealed class LockTests(BrittleService service)
     public async Task Events_begin_with_the_state_and_outlive_a_broken_connection()
     {
         await using LockServiceClient client = service.NewClient();
-        await using IAsyncEnumerator<ServiceEvent<LockReply, LockEventReply>> events = client.Locks.FollowAsync("told").GetAsyncEnumerator();
+        await using IAsyncEnumerator<ServiceEvent<LockReply, LockEventReply>> events = client
+            .Locks.FollowAsync("told")
+            .GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync());
         Assert.False(events.Current.State!.Held);
 
@@ -268,7 +288,9 @@ public sealed class LockTests(BrittleService service)
     [Fact]
     public async Task A_service_that_stays_away_is_an_exception_that_says_so()
     {
-        await using var client = new LockServiceClient(new LockServiceOptions { Url = new Uri($"http://127.0.0.1:{FreePort.Next()}"), RetryTimeout = TimeSpan.FromSeconds(1) });
+        await using var client = new LockServiceClient(
+            new LockServiceOptions { Url = new Uri($"http://127.0.0.1:{FreePort.Next()}"), RetryTimeout = TimeSpan.FromSeconds(1) }
+        );
 
         LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() => client.Locks.TryAcquireAsync("away"));
 
@@ -292,7 +314,9 @@ public sealed class LockTests(BrittleService service)
         private int _requests;
 
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            Interlocked.Increment(ref _requests) == 1 ? throw new SocketException((int)SocketError.NotConnected) : base.SendAsync(request, cancellationToken);
+            Interlocked.Increment(ref _requests) == 1
+                ? throw new SocketException((int)SocketError.NotConnected)
+                : base.SendAsync(request, cancellationToken);
     }
 
     /// <summary>Counts the streams that are opened.</summary>

@@ -12,7 +12,11 @@ public sealed class PublicInterfaceTests
     public async Task The_committed_interface_is_that_of_the_package()
     {
         string committed = Repository.File("src/LockService.Client/PublicInterface.txt");
-        var options = new ApiGeneratorOptions { IncludeAssemblyAttributes = false, ExcludeAttributes = [typeof(AsyncIteratorStateMachineAttribute).FullName!, typeof(EnumeratorCancellationAttribute).FullName!] };
+        var options = new ApiGeneratorOptions
+        {
+            IncludeAssemblyAttributes = false,
+            ExcludeAttributes = [typeof(AsyncIteratorStateMachineAttribute).FullName!, typeof(EnumeratorCancellationAttribute).FullName!],
+        };
         string actual = typeof(LockServiceClient).Assembly.GeneratePublicApi(options).ReplaceLineEndings("\n") + "\n";
         if (Environment.GetEnvironmentVariable("UPDATE_PUBLIC_INTERFACE") == "1")
         {
@@ -21,6 +25,7 @@ public sealed class PublicInterfaceTests
 
         Assert.True(
             await File.ReadAllTextAsync(committed) == actual,
-            "PublicInterface.txt is stale: if programs that use the package can go on as they are, run this test with UPDATE_PUBLIC_INTERFACE=1 in the environment and commit the file.");
+            "PublicInterface.txt is stale: if programs that use the package can go on as they are, run this test with UPDATE_PUBLIC_INTERFACE=1 in the environment and commit the file."
+        );
     }
 }

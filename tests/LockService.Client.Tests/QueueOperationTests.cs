@@ -20,7 +20,11 @@ public sealed class QueueOperationTests(BrittleService service) : IAsyncLifetime
         await _client.Queues.SetAsync("mended", new SetQueueRequest { MaxDeliveries = 1 });
         string id = await _client.Queues.EnqueueAsync("mended", new JsonText("1"u8.ToArray()));
         using var stop = new CancellationTokenSource();
-        Task work = _client.Queues.WorkAsync("mended", (_, _) => throw new InvalidOperationException("No such address."), cancellation: stop.Token);
+        Task work = _client.Queues.WorkAsync(
+            "mended",
+            (_, _) => throw new InvalidOperationException("No such address."),
+            cancellation: stop.Token
+        );
         await Eventually.TrueAsync("it is a dead letter", async () => await _client.Queues.FindAsync("mended") is { DeadLettered: 1 });
         await stop.CancelAsync();
         await work;
@@ -28,8 +32,14 @@ public sealed class QueueOperationTests(BrittleService service) : IAsyncLifetime
         QueueMessageReply dead = Assert.Single(await _client.Queues.Messages.ListAsync("mended", "dead").ToListAsync());
 
         DeliveryReply delivery = Assert.Single(dead.Deliveries);
-        Assert.Equal((id, DeliveryEnd.Nacked, "No such address.", new LockServiceOptions().Owner), (dead.MessageId, delivery.Ended, delivery.Reason, delivery.Owner));
-        Assert.Equal("ready", (await _client.Queues.Messages.ChangeAsync("mended", id, new ChangeMessageRequest { DelayMs = 0 }, "mended"))!.State);
+        Assert.Equal(
+            (id, DeliveryEnd.Nacked, "No such address.", new LockServiceOptions().Owner),
+            (dead.MessageId, delivery.Ended, delivery.Reason, delivery.Owner)
+        );
+        Assert.Equal(
+            "ready",
+            (await _client.Queues.Messages.ChangeAsync("mended", id, new ChangeMessageRequest { DelayMs = 0 }, "mended"))!.State
+        );
         Assert.Equal(0, await _client.Queues.Messages.RedriveAsync("mended"));
         await _client.Queues.Messages.RemoveAsync("mended", id, force: true);
         Assert.Null(await _client.Queues.Messages.FindAsync("mended", id));
@@ -38,7 +48,10 @@ public sealed class QueueOperationTests(BrittleService service) : IAsyncLifetime
     [Fact]
     public async Task Queues_are_mended_from_the_command_line()
     {
-        IReadOnlyList<string> ids = await _client.Queues.EnqueueAsync("by-hand", [Message("1"), Message("2"), Message("3"), Message("4") with { DelayMs = 600_000 }]);
+        IReadOnlyList<string> ids = await _client.Queues.EnqueueAsync(
+            "by-hand",
+            [Message("1"), Message("2"), Message("3"), Message("4") with { DelayMs = 600_000 }]
+        );
 
         Assert.Equal("3 ready until it is resumed", await RunAsync("pause", "by-hand", "--reason", "the mail server is away"));
         Assert.True((await _client.Queues.FindAsync("by-hand"))!.Paused);

@@ -37,7 +37,11 @@ public sealed class ReadmeTests(BrittleService service)
     public async Task Settings_configure_the_client_and_handlers_see_its_requests()
     {
         IConfigurationRoot settings = new ConfigurationBuilder()
-            .AddInMemoryCollection([new("LockService:Url", "http://127.0.0.1:1"), new("LockService:OtherUrls:0", service.Address.ToString()), new("LockService:Owner", "billing-7")])
+            .AddInMemoryCollection([
+                new("LockService:Url", "http://127.0.0.1:1"),
+                new("LockService:OtherUrls:0", service.Address.ToString()),
+                new("LockService:Owner", "billing-7"),
+            ])
             .Build();
         var seen = new SeenHosts();
         var builder = new ServiceCollection();
@@ -68,7 +72,13 @@ public sealed class ReadmeTests(BrittleService service)
         string readme = await File.ReadAllTextAsync(Repository.File("src/LockService.Client/README.md"));
         string tests = Flush(await File.ReadAllTextAsync(Repository.File("tests/LockService.Client.Tests/ReadmeTests.cs")));
 
-        string[] examples = [.. Regex.Matches(readme, "```csharp\n(.*?)```", RegexOptions.Singleline).Skip(1).SelectMany(block => Flush(block.Groups[1].Value).Split('\n'))];
+        string[] examples =
+        [
+            .. Regex
+                .Matches(readme, "```csharp\n(.*?)```", RegexOptions.Singleline)
+                .Skip(1)
+                .SelectMany(block => Flush(block.Groups[1].Value).Split('\n')),
+        ];
 
         Assert.NotEmpty(examples);
         Assert.All(examples, line => Assert.Contains(line, tests, StringComparison.Ordinal));
@@ -88,7 +98,8 @@ public sealed class ReadmeTests(BrittleService service)
 
     private sealed class FakeLocks(LockHandle handle) : Locks
     {
-        public override Task<LockHandle> AcquireAsync(string name, LockOptions? options = null, CancellationToken cancellation = default) => Task.FromResult(handle);
+        public override Task<LockHandle> AcquireAsync(string name, LockOptions? options = null, CancellationToken cancellation = default) =>
+            Task.FromResult(handle);
     }
 
     private sealed class SeenHosts : DelegatingHandler

@@ -58,7 +58,13 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     [Fact]
     public async Task A_schedule_is_set_seen_and_removed()
     {
-        var request = new SetScheduleRequest { Queue = "reports", Message = new NewMessage { Body = new JsonText("1"u8.ToArray()) }, Cron = "30 2 * * *", TimeZone = "Europe/Berlin" };
+        var request = new SetScheduleRequest
+        {
+            Queue = "reports",
+            Message = new NewMessage { Body = new JsonText("1"u8.ToArray()) },
+            Cron = "30 2 * * *",
+            TimeZone = "Europe/Berlin",
+        };
 
         ScheduleReply set = await _client.Schedules.SetAsync("nightly", request);
 
@@ -114,8 +120,11 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
                 return message.DeliveryCount == 1 ? throw new InvalidOperationException("The first attempt fails.") : Task.CompletedTask;
             },
             new WorkerOptions { Concurrency = 3, FirstPause = TimeSpan.FromMilliseconds(50) },
-            stop.Token);
-        await Eventually.TrueAsync("the queue is empty", async () => await _client.Queues.FindAsync("mail") is { Ready: 0, Delayed: 0, Leased: 0 });
+            stop.Token
+        );
+        await Eventually.TrueAsync("the queue is empty", async () =>
+            await _client.Queues.FindAsync("mail") is { Ready: 0, Delayed: 0, Leased: 0 }
+        );
         await stop.CancelAsync();
         await Eventually.CompletesAsync("the worker ends", work);
 
@@ -138,8 +147,11 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
                 await Task.Delay(options.Lease * 2.5, TimeProvider.System, lost);
             },
             options,
-            stop.Token);
-        await Eventually.TrueAsync("it is done", async () => deliveries > 0 && await _client.Queues.FindAsync("long") is { Ready: 0, Delayed: 0, Leased: 0 });
+            stop.Token
+        );
+        await Eventually.TrueAsync("it is done", async () =>
+            deliveries > 0 && await _client.Queues.FindAsync("long") is { Ready: 0, Delayed: 0, Leased: 0 }
+        );
         await stop.CancelAsync();
         await work;
 
@@ -162,7 +174,8 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
                 handled.TrySetResult();
                 return Task.CompletedTask;
             },
-            cancellation: stop.Token);
+            cancellation: stop.Token
+        );
         long start = TimeProvider.System.GetTimestamp();
         await Eventually.TrueAsync("a call has given up", () => TimeProvider.System.GetElapsedTime(start) > retryTimeout * 3);
         service.Link.Admit();
@@ -189,7 +202,12 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     [Fact]
     public async Task A_rate_limit_is_taken_from_given_back_to_and_reset()
     {
-        var ten = new TakeRateLimitRequest { Limit = 10, WindowMs = 600_000, Cost = 10 };
+        var ten = new TakeRateLimitRequest
+        {
+            Limit = 10,
+            WindowMs = 600_000,
+            Cost = 10,
+        };
         Assert.True((await _client.RateLimits.TakeAsync("calls", ten)).Allowed);
         TakeRateLimitReply refused = await _client.RateLimits.TakeAsync("calls", ten with { Cost = 1 });
         Assert.Equal((false, 0), (refused.Allowed, refused.Remaining));
@@ -229,7 +247,10 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
         }
 
         Assert.Equal(4, await _client.Counters.ListAsync("level/").CountAsync());
-        Assert.Equal(["level/b/", "level/a", "level/c"], await _client.Counters.ListAsync("level/").OneLevelAsync().Select(one => one.Prefix ?? one.Item!.Name).ToListAsync());
+        Assert.Equal(
+            ["level/b/", "level/a", "level/c"],
+            await _client.Counters.ListAsync("level/").OneLevelAsync().Select(one => one.Prefix ?? one.Item!.Name).ToListAsync()
+        );
     }
 
     [Fact]
@@ -237,7 +258,9 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
     {
         await _client.Configuration.TryPutAsync("shop", Encoding.UTF8.GetBytes("""{"mail":{"host":"a","ports":[25,587]}}"""));
         await _client.Configuration.TryPutAsync("shop.banner", Encoding.UTF8.GetBytes("Hello"), contentType: "text/plain");
-        IConfigurationRoot read = new ConfigurationBuilder().AddLockService("shop", new LockServiceOptions { Url = service.Address }).Build();
+        IConfigurationRoot read = new ConfigurationBuilder()
+            .AddLockService("shop", new LockServiceOptions { Url = service.Address })
+            .Build();
         using var end = (IDisposable)read;
         Assert.Equal(("a", "587", "Hello"), (read["mail:host"], read["mail:ports:1"], read["banner"]));
 
@@ -255,7 +278,9 @@ public sealed class ResourceTests(BrittleService service) : IAsyncLifetime
         Assert.Equal(body.Length, (await _client.Configuration.TryPutAsync("large", body))!.Size);
 
         Assert.Equal(body, (await _client.Configuration.FindAsync("large"))!.Bytes);
-        IConfigurationRoot read = new ConfigurationBuilder().AddLockService("large", new LockServiceOptions { Url = service.Address }).Build();
+        IConfigurationRoot read = new ConfigurationBuilder()
+            .AddLockService("large", new LockServiceOptions { Url = service.Address })
+            .Build();
         using var end = (IDisposable)read;
         Assert.Equal(("7", 5_000_000), (read["last"], read["text"]!.Length));
     }

@@ -5,8 +5,7 @@ namespace LockService.Clients.Tests;
 /// <summary>Whoever generates a client from the contract gets one that compiles and works: all programs do the same, and tell it in the same words.</summary>
 public sealed class ClientTests(GeneratedClients clients) : IClassFixture<GeneratedClients>
 {
-    private const string Story =
-        """
+    private const string Story = """
         acquired by worker-1 for 30000 ms
         refused: worker-1 holds the lock
         renewed for 60000 ms

@@ -8,7 +8,8 @@ namespace LockService.Clients.Tests;
 public sealed class ConformanceTests(ConformanceService service) : IClassFixture<ConformanceService>
 {
     [Fact]
-    public Task The_Python_client_passes_the_suite() => service.PlayAsync("env", "PYTHONPATH=python/src", "/usr/bin/python3", "python/tests/driver.py");
+    public Task The_Python_client_passes_the_suite() =>
+        service.PlayAsync("env", "PYTHONPATH=python/src", "/usr/bin/python3", "python/tests/driver.py");
 
     [Fact]
     public async Task The_TypeScript_client_passes_the_suite()
@@ -26,7 +27,8 @@ public sealed class ConformanceTests(ConformanceService service) : IClassFixture
 
     /// <summary>More processes of .NET that start at a time would not be answered within 5 s, and ask again.</summary>
     [Fact]
-    public Task The_NET_client_passes_the_suite() => service.PlayAsync("--lanes", "3", "dotnet", Path.Combine(AppContext.BaseDirectory, "LockService.Client.Driver.dll"));
+    public Task The_NET_client_passes_the_suite() =>
+        service.PlayAsync("--lanes", "3", "dotnet", Path.Combine(AppContext.BaseDirectory, "LockService.Client.Driver.dll"));
 }
 
 /// <summary>The service that plays what a real one can play.</summary>
@@ -56,11 +58,18 @@ public sealed class ConformanceService : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly, "", $"--LockService:DataDirectory={_data}", "--LockService:StoreDeadlineMs=60000");
+            ServiceProcess.BuiltAssembly,
+            "",
+            $"--LockService:DataDirectory={_data}",
+            "--LockService:StoreDeadlineMs=60000"
+        );
         await _service.ReadyAsync();
         foreach ((string path, string body) in s_firstRequests)
         {
-            using HttpResponseMessage answer = await _service.Http.PostAsync(path, new StringContent(body, MediaTypeHeaderValue.Parse("application/json")));
+            using HttpResponseMessage answer = await _service.Http.PostAsync(
+                path,
+                new StringContent(body, MediaTypeHeaderValue.Parse("application/json"))
+            );
             answer.EnsureSuccessStatusCode();
         }
     }

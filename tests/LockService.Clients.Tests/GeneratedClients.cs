@@ -28,7 +28,11 @@ public sealed class GeneratedClients : IAsyncLifetime
     {
         // Compilers leave the service little of the machine at first.
         _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly, "", $"--LockService:DataDirectory={_data}", "--LockService:StoreDeadlineMs=60000");
+            ServiceProcess.BuiltAssembly,
+            "",
+            $"--LockService:DataDirectory={_data}",
+            "--LockService:StoreDeadlineMs=60000"
+        );
         await _service.ReadyAsync();
     }
 
@@ -50,21 +54,51 @@ public sealed class GeneratedClients : IAsyncLifetime
     private static async Task<string[]> MakeNSwagAsync()
     {
         await Tool.RunDotnetToolAsync(
-            "nswag", "openapi2csclient", $"/input:{s_contract}", "/output:NSwag/Client.cs", "/namespace:NSwagClient", $"/classname:{Name}");
+            "nswag",
+            "openapi2csclient",
+            $"/input:{s_contract}",
+            "/output:NSwag/Client.cs",
+            "/namespace:NSwagClient",
+            $"/classname:{Name}"
+        );
         return await CompileAsync("NSwag");
     }
 
     private static async Task<string[]> MakeKiotaAsync()
     {
         await Tool.RunDotnetToolAsync(
-            "kiota", "generate", "--language", "csharp", "--openapi", s_contract, "--output", "Kiota/Client", "--namespace-name", "KiotaClient", "--class-name", Name, "--clean-output");
+            "kiota",
+            "generate",
+            "--language",
+            "csharp",
+            "--openapi",
+            s_contract,
+            "--output",
+            "Kiota/Client",
+            "--namespace-name",
+            "KiotaClient",
+            "--class-name",
+            Name,
+            "--clean-output"
+        );
         return await CompileAsync("Kiota");
     }
 
     private static async Task<string[]> MakeKiotaTypeScriptAsync()
     {
         await Tool.RunDotnetToolAsync(
-            "kiota", "generate", "--language", "typescript", "--openapi", s_contract, "--output", "KiotaTypeScript/client", "--class-name", Name, "--clean-output");
+            "kiota",
+            "generate",
+            "--language",
+            "typescript",
+            "--openapi",
+            s_contract,
+            "--output",
+            "KiotaTypeScript/client",
+            "--class-name",
+            Name,
+            "--clean-output"
+        );
         await Tool.RunPackageAsync("tsc", "--project", "KiotaTypeScript");
         return ["node", "KiotaTypeScript/program.js"];
     }

@@ -8,7 +8,13 @@ public sealed class GoClientTests
 {
     [Fact]
     public Task It_passes_its_own_tests() =>
-        RunAsync($"LOCKSERVICE_TEST_COMMAND=dotnet '{ServiceProcess.BuiltAssembly}' --LockService:StoreDeadlineMs=60000", "go", "test", "-vet=off", "./...");
+        RunAsync(
+            $"LOCKSERVICE_TEST_COMMAND=dotnet '{ServiceProcess.BuiltAssembly}' --LockService:StoreDeadlineMs=60000",
+            "go",
+            "test",
+            "-vet=off",
+            "./..."
+        );
 
     /// <summary><c>go vet</c> reads the sources of Go's own packages, too, which takes as long as all other tests: it runs only with <c>LOCKSERVICE_LONG=1</c>.</summary>
     [Fact]
@@ -23,5 +29,6 @@ public sealed class GoClientTests
     }
 
     /// <param name="command">Variables of the environment, and then a command.</param>
-    internal static Task<string> RunAsync(params string[] command) => Tool.RunAsync("env", ["--chdir=go", "GOPROXY=off", "GOFLAGS=-mod=mod", .. command]);
+    internal static Task<string> RunAsync(params string[] command) =>
+        Tool.RunAsync("env", ["--chdir=go", "GOPROXY=off", "GOFLAGS=-mod=mod", .. command]);
 }

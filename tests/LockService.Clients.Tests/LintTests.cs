@@ -13,6 +13,5 @@ public sealed class LintTests
         Tool.RunPackageAsync("redocly", "lint", s_contract, "--extends", "recommended-strict", "--format", "stylish");
 
     [Fact]
-    public Task Spectral_finds_nothing_in_the_contract() =>
-        Tool.RunPackageAsync("spectral", "lint", s_contract, "--fail-severity", "hint");
+    public Task Spectral_finds_nothing_in_the_contract() => Tool.RunPackageAsync("spectral", "lint", s_contract, "--fail-severity", "hint");
 }

@@ -10,7 +10,13 @@ public sealed class PythonClientTests
 
     [Fact]
     public Task It_passes_its_own_tests() =>
-        RunAsync($"LOCKSERVICE_TEST_COMMAND=dotnet '{ServiceProcess.BuiltAssembly}' --LockService:StoreDeadlineMs=60000", "PYTHONPATH=src", Python, "-m", "unittest");
+        RunAsync(
+            $"LOCKSERVICE_TEST_COMMAND=dotnet '{ServiceProcess.BuiltAssembly}' --LockService:StoreDeadlineMs=60000",
+            "PYTHONPATH=src",
+            Python,
+            "-m",
+            "unittest"
+        );
 
     [Fact]
     public Task Its_types_are_right() => RunAsync("/usr/bin/mypy");
@@ -20,8 +26,15 @@ public sealed class PythonClientTests
     {
         await RunAsync(Python, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--upgrade", "--target", "installed", ".");
 
-        Assert.Equal("True\n", await RunAsync(
-            "PYTHONPATH=installed", Python, "-c", "import lockservice, pathlib; print(pathlib.Path(lockservice.__file__).with_name('py.typed').exists())"));
+        Assert.Equal(
+            "True\n",
+            await RunAsync(
+                "PYTHONPATH=installed",
+                Python,
+                "-c",
+                "import lockservice, pathlib; print(pathlib.Path(lockservice.__file__).with_name('py.typed').exists())"
+            )
+        );
     }
 
     /// <param name="command">Variables of the environment, and then a command.</param>

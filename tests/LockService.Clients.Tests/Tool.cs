@@ -45,7 +45,12 @@ internal static class Tool
     /// <exception cref="InvalidOperationException">It failed; the message has what it printed.</exception>
     internal static async Task<string> RunAsync(string program, params string[] arguments)
     {
-        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = s_folder, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            WorkingDirectory = s_folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         foreach ((string name, string value) in s_silence)
         {
             start.Environment[name] = value;
@@ -56,7 +61,10 @@ internal static class Tool
         try
         {
             string[] printed = await Eventually.CompletesAsync(
-                $"{command} ends", Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync()), s_limit);
+                $"{command} ends",
+                Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync()),
+                s_limit
+            );
             await process.WaitForExitAsync();
             return process.ExitCode == 0
                 ? printed[0]

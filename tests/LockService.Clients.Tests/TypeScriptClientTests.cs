@@ -21,7 +21,14 @@ public sealed class TypeScriptClientTests
     public async Task It_passes_its_own_tests()
     {
         await Compiled;
-        await Tool.RunAsync("env", $"LOCKSERVICE_TEST_SERVICE={ServiceProcess.BuiltAssembly}", "node", "--test", "--test-force-exit", $"{Package}/test/dist/index.js");
+        await Tool.RunAsync(
+            "env",
+            $"LOCKSERVICE_TEST_SERVICE={ServiceProcess.BuiltAssembly}",
+            "node",
+            "--test",
+            "--test-force-exit",
+            $"{Package}/test/dist/index.js"
+        );
     }
 
     /// <summary><c>npm run contract</c> makes them anew.</summary>

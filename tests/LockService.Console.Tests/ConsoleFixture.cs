@@ -32,14 +32,23 @@ public sealed class ConsoleFixture : IAsyncLifetime
         Clock = new PicturedClock(_directory.FullName);
         Clock.Set(TimeSpan.Zero);
         _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly, "", Clock.Environment,
-            [$"--LockService:DataDirectory={Path.Combine(_directory.FullName, "data")}", $"--LockService:KeyFile={keys}", "--LockService:StoreDeadlineMs=20000"]);
+            ServiceProcess.BuiltAssembly,
+            "",
+            Clock.Environment,
+            [
+                $"--LockService:DataDirectory={Path.Combine(_directory.FullName, "data")}",
+                $"--LockService:KeyFile={keys}",
+                "--LockService:StoreDeadlineMs=20000",
+            ]
+        );
         await _service.ReadyAsync();
         Ada.Http = Bob.Http = _service.Http;
         Link = new Link(_service.Address.Port);
         _playwright = await Playwright.CreateAsync();
         // Debian's own browser: none is downloaded.
-        _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = Environment.GetEnvironmentVariable("LOCKSERVICE_CHROMIUM") ?? "/usr/bin/chromium" });
+        _browser = await _playwright.Chromium.LaunchAsync(
+            new() { ExecutablePath = Environment.GetEnvironmentVariable("LOCKSERVICE_CHROMIUM") ?? "/usr/bin/chromium" }
+        );
     }
 
     public async Task DisposeAsync()

@@ -34,7 +34,8 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
         Page.Request += (_, request) => Note(new Uri(request.Url).Host != "127.0.0.1", $"left the host: {request.Url}");
         Page.PageError += (_, error) => Note(true, error);
         // That a request failed is told by the browser itself; the page's own errors, and breaches of its policy, are not.
-        Page.Console += (_, message) => Note(message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal), message.Text);
+        Page.Console += (_, message) =>
+            Note(message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal), message.Text);
         await GoAsync(view);
     }
 

@@ -16,7 +16,15 @@ public sealed class OperationTests(ConsoleFixture fixture)
     public async Task A_stuck_lock_is_found_among_10000_and_goes_to_the_next_one_when_it_is_broken()
     {
         await HoldAsync(10_000);
-        await fixture.Ada.PostAsync("locks/many:stuck/acquire", new { owner = Nasty, ttlMs = 3_600_000, metadata = new { host = Nasty } });
+        await fixture.Ada.PostAsync(
+            "locks/many:stuck/acquire",
+            new
+            {
+                owner = Nasty,
+                ttlMs = 3_600_000,
+                metadata = new { host = Nasty },
+            }
+        );
         Task<JsonNode?> next = WaitAsync("next");
         await using ConsoleWindow window = await fixture.OpenAsync("locks?prefix=many:", fixture.Ada);
         await window.SeeAsync("200+");
@@ -71,7 +79,10 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await fixture.Ada.PutAsync("queues/letters", new { maxDeliveries = 1 });
         await fixture.Ada.PostAsync("queues/letters/enqueue", new { body = new { to = Nasty }, groupId = "order 7" });
         JsonNode taken = (await fixture.Ada.PostAsync("queues/letters/dequeue", new { waitMs = 10_000, owner = "mailer-2" }))!;
-        await fixture.Ada.PostAsync("queues/letters/nack", new { leaseIds = new[] { (string)taken["messages"]![0]!["leaseId"]! }, reason = Nasty });
+        await fixture.Ada.PostAsync(
+            "queues/letters/nack",
+            new { leaseIds = new[] { (string)taken["messages"]![0]!["leaseId"]! }, reason = Nasty }
+        );
         await using ConsoleWindow window = await fixture.OpenAsync("queues/letters", fixture.Ada);
 
         await window.PressAsync("to");
@@ -108,7 +119,8 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await Eventually.TrueAsync("it is resumed", async () => !(bool)(await fixture.Ada.GetAsync("queues/parcels"))!["paused"]!);
         Assert.Equal(
             """{"maxLength":100000,"maxDeliveries":3,"backoffMs":0,"maxBackoffMs":300000,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":300000}""",
-            (await fixture.Ada.GetAsync("queues/parcels"))!["settings"]!.ToJsonString());
+            (await fixture.Ada.GetAsync("queues/parcels"))!["settings"]!.ToJsonString()
+        );
     }
 
     [Fact]
@@ -134,7 +146,12 @@ public sealed class OperationTests(ConsoleFixture fixture)
     {
         await using ConsoleWindow window = await fixture.OpenAsync("config", fixture.Ada);
         await window.PressAsync("New key…");
-        await window.ConfirmAsync("Create", ("Name", "app.colours"), ("Body", """{"shop":"red","blog":"grey"}"""), ("Reason", "first colours"));
+        await window.ConfirmAsync(
+            "Create",
+            ("Name", "app.colours"),
+            ("Body", """{"shop":"red","blog":"grey"}"""),
+            ("Reason", "first colours")
+        );
         await window.SeeAsync("version 1");
         await fixture.Ada.PutAsync("config/app.colours", new { shop = "blue", blog = "grey" });
         await window.SeeAsync("version 2");
@@ -155,7 +172,15 @@ public sealed class OperationTests(ConsoleFixture fixture)
     public async Task A_leader_is_deposed_and_a_member_removed()
     {
         await fixture.Ada.PostAsync("elections/chief/campaign", new { candidate = "node-1", ttlMs = 3_600_000 });
-        Task<JsonNode?> next = fixture.Ada.PostAsync("elections/chief/campaign", new { candidate = "node-2", ttlMs = 3_600_000, waitMs = 600_000 });
+        Task<JsonNode?> next = fixture.Ada.PostAsync(
+            "elections/chief/campaign",
+            new
+            {
+                candidate = "node-2",
+                ttlMs = 3_600_000,
+                waitMs = 600_000,
+            }
+        );
         await fixture.Ada.PostAsync("groups/crew/join", new { member = "worker-1", ttlMs = 3_600_000 });
         await fixture.Ada.PostAsync("groups/crew/join", new { member = "worker-2", ttlMs = 3_600_000 });
         await using ConsoleWindow window = await fixture.OpenAsync("elections/chief", fixture.Ada);
@@ -164,7 +189,10 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await window.PressAsync("Depose…");
         await ConsoleWindow.See(window.Dialog.GetByText("node-2 leads next."));
         await window.ConfirmAsync("Depose leader", ("Reason", "it answers nobody"));
-        Assert.Equal("node-2", (string)(await Eventually.CompletesAsync("the next one leads", next, TimeSpan.FromSeconds(90)))!["candidate"]!);
+        Assert.Equal(
+            "node-2",
+            (string)(await Eventually.CompletesAsync("the next one leads", next, TimeSpan.FromSeconds(90)))!["candidate"]!
+        );
         await ConsoleWindow.See(window.Page.Locator(".log li", new() { HasText = "it answers nobody" }));
 
         await window.GoAsync("groups/crew");
@@ -178,7 +206,15 @@ public sealed class OperationTests(ConsoleFixture fixture)
     [Fact]
     public async Task A_barrier_is_opened_for_those_who_are_there()
     {
-        Task<JsonNode?> waiting = fixture.Ada.PostAsync("barriers/import/arrive", new { participant = "shard-1", parties = 3, waitMs = 600_000 });
+        Task<JsonNode?> waiting = fixture.Ada.PostAsync(
+            "barriers/import/arrive",
+            new
+            {
+                participant = "shard-1",
+                parties = 3,
+                waitMs = 600_000,
+            }
+        );
         await using ConsoleWindow window = await fixture.OpenAsync("barriers/import", fixture.Ada);
         await window.SeeAsync("2 participants missing");
 
@@ -213,7 +249,14 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await using ConsoleWindow window = await fixture.OpenAsync("schedules", fixture.Ada);
 
         await window.PressAsync("New schedule…");
-        await window.ConfirmAsync("Create", ("Name", "nightly"), ("Queue", "reports"), ("Message", """{"report":"sales"}"""), ("Time zone", "Europe/Berlin"), ("Reason", "the boss wants it"));
+        await window.ConfirmAsync(
+            "Create",
+            ("Name", "nightly"),
+            ("Queue", "reports"),
+            ("Message", """{"report":"sales"}"""),
+            ("Time zone", "Europe/Berlin"),
+            ("Reason", "the boss wants it")
+        );
 
         await window.SeeAsync("30 2 * * *, Europe/Berlin");
         Assert.Equal("reports", (string)(await fixture.Ada.GetAsync("schedules/nightly"))!["queue"]!);
@@ -226,7 +269,15 @@ public sealed class OperationTests(ConsoleFixture fixture)
     public async Task All_that_an_owner_has_is_found_in_one_search()
     {
         await fixture.Ada.PostAsync("locks/search:a/acquire", new { owner = "etl-9", ttlMs = 3_600_000 });
-        await fixture.Ada.PostAsync("semaphores/search/acquire", new { owner = "etl-9", limit = 2, ttlMs = 3_600_000 });
+        await fixture.Ada.PostAsync(
+            "semaphores/search/acquire",
+            new
+            {
+                owner = "etl-9",
+                limit = 2,
+                ttlMs = 3_600_000,
+            }
+        );
         await fixture.Ada.PostAsync("elections/search/campaign", new { candidate = "ETL-9", ttlMs = 3_600_000 });
         await using ConsoleWindow window = await fixture.OpenAsync("owners", fixture.Ada);
 
@@ -291,11 +342,27 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await Assertions.Expect(window.Page.GetByText("The service does not answer.")).ToBeHiddenAsync(new() { Timeout = 90_000 });
     }
 
-    private Task<JsonNode?> WaitAsync(string owner) => fixture.Ada.PostAsync("locks/many:stuck/acquire", new { owner, waitMs = 600_000, ttlMs = 3_600_000 });
+    private Task<JsonNode?> WaitAsync(string owner) =>
+        fixture.Ada.PostAsync(
+            "locks/many:stuck/acquire",
+            new
+            {
+                owner,
+                waitMs = 600_000,
+                ttlMs = 3_600_000,
+            }
+        );
 
     /// <summary>Takes many locks, as many in one request as there can be.</summary>
-    private Task HoldAsync(int count) => Parallel.ForEachAsync(Enumerable.Range(0, count).Chunk(32), async (numbers, cancellation) => await fixture.Ada.PostAsync("multilocks/acquire", new
-    {
-        owner = $"worker-{numbers[0] / 32}", ttlMs = 3_600_000, locks = numbers.Select(number => new { name = $"many:{number:00000}" }),
-    }, cancellation));
+    private Task HoldAsync(int count) =>
+        Parallel.ForEachAsync(Enumerable.Range(0, count).Chunk(32), async (numbers, cancellation) => await fixture.Ada.PostAsync(
+                "multilocks/acquire",
+                new
+                {
+                    owner = $"worker-{numbers[0] / 32}",
+                    ttlMs = 3_600_000,
+                    locks = numbers.Select(number => new { name = $"many:{number:00000}" }),
+                },
+                cancellation
+            ));
 }

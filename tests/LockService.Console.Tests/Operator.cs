@@ -21,25 +21,30 @@ internal sealed class Operator
     internal string Key => $"{_id}.{_secret}";
 
     /// <summary>What the service's file of principals says of him.</summary>
-    internal object Entry => new
-    {
-        name = _name,
-        permissions = _permissions,
-        keys = new[] { new { id = _id, sha256 = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(_secret))) } },
-    };
+    internal object Entry =>
+        new
+        {
+            name = _name,
+            permissions = _permissions,
+            keys = new[] { new { id = _id, sha256 = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(_secret))) } },
+        };
 
     /// <summary>Knows the service's address.</summary>
     internal HttpClient Http { get; set; } = null!;
 
     internal Task<JsonNode?> GetAsync(string path) => SendAsync(HttpMethod.Get, path);
 
-    internal Task<JsonNode?> PostAsync(string path, object body, CancellationToken cancellation = default) => SendAsync(HttpMethod.Post, path, body, cancellation);
+    internal Task<JsonNode?> PostAsync(string path, object body, CancellationToken cancellation = default) =>
+        SendAsync(HttpMethod.Post, path, body, cancellation);
 
     internal Task<JsonNode?> PutAsync(string path, object body) => SendAsync(HttpMethod.Put, path, body);
 
     private async Task<JsonNode?> SendAsync(HttpMethod method, string path, object? body = null, CancellationToken cancellation = default)
     {
-        using var request = new HttpRequestMessage(method, $"/v1/{path}") { Headers = { Authorization = new AuthenticationHeaderValue("Bearer", Key) } };
+        using var request = new HttpRequestMessage(method, $"/v1/{path}")
+        {
+            Headers = { Authorization = new AuthenticationHeaderValue("Bearer", Key) },
+        };
         request.Content = body is null ? null : JsonContent.Create(body);
         using HttpResponseMessage answer = await Http.SendAsync(request, cancellation);
         string text = await answer.Content.ReadAsStringAsync(cancellation);

@@ -14,11 +14,18 @@ internal sealed class PicturedClock(string directory)
     internal static bool IsOn => System.Environment.GetEnvironmentVariable("LOCKSERVICE_PICTURES") == "1";
 
     /// <summary>The variables for the service.</summary>
-    internal IReadOnlyList<string> Environment => !IsOn ? [] :
-    [
-        $"LD_PRELOAD={Directory.EnumerateFiles("/usr/lib", "libfaketimeMT.so.1", SearchOption.AllDirectories).First()}",
-        $"FAKETIME_TIMESTAMP_FILE={_file}", "FAKETIME_NO_CACHE=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "NO_FAKE_STAT=1", "FAKETIME_FORCE_MONOTONIC_FIX=0",
-    ];
+    internal IReadOnlyList<string> Environment =>
+        !IsOn
+            ? []
+            :
+            [
+                $"LD_PRELOAD={Directory.EnumerateFiles("/usr/lib", "libfaketimeMT.so.1", SearchOption.AllDirectories).First()}",
+                $"FAKETIME_TIMESTAMP_FILE={_file}",
+                "FAKETIME_NO_CACHE=1",
+                "FAKETIME_DONT_FAKE_MONOTONIC=1",
+                "NO_FAKE_STAT=1",
+                "FAKETIME_FORCE_MONOTONIC_FIX=0",
+            ];
 
     /// <summary>From now on it is so long ago.</summary>
     internal void Set(TimeSpan ago) => File.WriteAllText(_file, string.Create(CultureInfo.InvariantCulture, $"-{ago.TotalSeconds:0}\n"));

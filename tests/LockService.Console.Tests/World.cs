@@ -14,7 +14,15 @@ internal sealed class World(Operator ada, PicturedClock clock) : IAsyncDisposabl
     internal async Task BeginAsync()
     {
         clock.Set(TimeSpan.FromDays(9));
-        await ada.PutAsync("config/shop.prices?comment=first%20prices", new { currency = "EUR", rounding = 2, discounts = Array.Empty<string>() });
+        await ada.PutAsync(
+            "config/shop.prices?comment=first%20prices",
+            new
+            {
+                currency = "EUR",
+                rounding = 2,
+                discounts = Array.Empty<string>(),
+            }
+        );
         await ada.PutAsync("config/shop.theme?comment=new%20brand", new { accent = "teal" });
         await ada.PutAsync("semaphores/gpu", new { members = s_pool });
         await ada.PutAsync("semaphores/licences", new { limit = 12 });
@@ -33,7 +41,15 @@ internal sealed class World(Operator ada, PicturedClock clock) : IAsyncDisposabl
         await HoldAsync("invoices:2026-12", "billing-1", new { host = "app-4" });
         await PermitsAsync("gpu", "render-2", 1);
         await PermitsAsync("licences", "cad-11", 4);
-        await ada.PutAsync("config/shop.prices?comment=winter%20sale", new { currency = "EUR", rounding = 2, discounts = s_discounts });
+        await ada.PutAsync(
+            "config/shop.prices?comment=winter%20sale",
+            new
+            {
+                currency = "EUR",
+                rounding = 2,
+                discounts = s_discounts,
+            }
+        );
         foreach (int number in Enumerable.Range(1, 24).OrderByDescending(AgeOf))
         {
             clock.Set(TimeSpan.FromSeconds(AgeOf(number)));
@@ -47,10 +63,35 @@ internal sealed class World(Operator ada, PicturedClock clock) : IAsyncDisposabl
         clock.Set(TimeSpan.Zero);
         await ada.PostAsync("counters/visitors/increment", new { by = 184_203 });
         await ada.PostAsync("counters/orders.today/increment", new { by = 1_284 });
-        await ada.PostAsync("rate-limits/mail.example.com/take", new { limit = 100, windowMs = 3_600_000, cost = 82 });
+        await ada.PostAsync(
+            "rate-limits/mail.example.com/take",
+            new
+            {
+                limit = 100,
+                windowMs = 3_600_000,
+                cost = 82,
+            }
+        );
         await ada.PostAsync("fences/invoices.pdf/pass", new { fencingToken = 4_294_967_338 });
-        await ada.PutAsync("schedules/nightly-report", new { queue = "reports", message = new { body = new { report = "sales" } }, cron = "30 2 * * *", timeZone = "Europe/Berlin" });
-        await ada.PutAsync("schedules/heartbeat", new { queue = "checks", message = new { body = "ping" }, everyMs = 300_000 });
+        await ada.PutAsync(
+            "schedules/nightly-report",
+            new
+            {
+                queue = "reports",
+                message = new { body = new { report = "sales" } },
+                cron = "30 2 * * *",
+                timeZone = "Europe/Berlin",
+            }
+        );
+        await ada.PutAsync(
+            "schedules/heartbeat",
+            new
+            {
+                queue = "checks",
+                message = new { body = "ping" },
+                everyMs = 300_000,
+            }
+        );
         Arrive("shard-1");
         Arrive("shard-2");
         // The two of the checkout wait for each other.
@@ -76,18 +117,66 @@ internal sealed class World(Operator ada, PicturedClock clock) : IAsyncDisposabl
     /// <summary>For how many seconds a warehouse is locked: some for hours.</summary>
     private static double AgeOf(int number) => Math.Pow(number * 7 % 24, 3) + 45;
 
-    private async Task HoldAsync(string name, string owner, object metadata) => await ada.PostAsync($"locks/{name}/acquire", new { owner, metadata, ttlMs = Day / 24 });
+    private async Task HoldAsync(string name, string owner, object metadata) =>
+        await ada.PostAsync(
+            $"locks/{name}/acquire",
+            new
+            {
+                owner,
+                metadata,
+                ttlMs = Day / 24,
+            }
+        );
 
     private async Task CampaignAsync(string name, string candidate) =>
-        await ada.PostAsync($"elections/{name}/campaign", new { candidate, value = new { address = $"10.0.0.{candidate[^1]}:7000" }, ttlMs = Day / 24 });
+        await ada.PostAsync(
+            $"elections/{name}/campaign",
+            new
+            {
+                candidate,
+                value = new { address = $"10.0.0.{candidate[^1]}:7000" },
+                ttlMs = Day / 24,
+            }
+        );
 
-    private async Task JoinAsync(string member, int weight) => await ada.PostAsync("groups/workers/join", new { member, weight, data = new { zone = "eu-1" }, ttlMs = Day / 24 });
+    private async Task JoinAsync(string member, int weight) =>
+        await ada.PostAsync(
+            "groups/workers/join",
+            new
+            {
+                member,
+                weight,
+                data = new { zone = "eu-1" },
+                ttlMs = Day / 24,
+            }
+        );
 
-    private async Task PermitsAsync(string name, string owner, int permits) => await ada.PostAsync($"semaphores/{name}/acquire", new { owner, permits, ttlMs = Day / 24 });
+    private async Task PermitsAsync(string name, string owner, int permits) =>
+        await ada.PostAsync(
+            $"semaphores/{name}/acquire",
+            new
+            {
+                owner,
+                permits,
+                ttlMs = Day / 24,
+            }
+        );
 
     /// <summary>Waits at a barrier for somebody who never comes.</summary>
     private void Arrive(string participant) =>
-        _waiting.Add(ada.PostAsync("barriers/nightly-run/arrive", new { participant, parties = 3, waitMs = 600_000, data = new { rows = 18_204 } }, _end.Token));
+        _waiting.Add(
+            ada.PostAsync(
+                "barriers/nightly-run/arrive",
+                new
+                {
+                    participant,
+                    parties = 3,
+                    waitMs = 600_000,
+                    data = new { rows = 18_204 },
+                },
+                _end.Token
+            )
+        );
 
     private async Task MessagesAsync()
     {
@@ -96,15 +185,43 @@ internal sealed class World(Operator ada, PicturedClock clock) : IAsyncDisposabl
             await ada.PostAsync("queues/mails/enqueue", new { body = new { invoice, to = $"customer-{invoice * 7 % 90}@example.com" } });
         }
 
-        var taken = (await ada.PostAsync("queues/mails/dequeue", new { max = 5, leaseMs = 600_000, owner = "mailer-2" }))!["messages"]!.AsArray();
-        await ada.PostAsync("queues/mails/nack", new { leaseIds = taken.Take(3).Select(message => (string)message!["leaseId"]!), reason = "550 5.1.1 No such user here" });
+        var taken = (
+            await ada.PostAsync(
+                "queues/mails/dequeue",
+                new
+                {
+                    max = 5,
+                    leaseMs = 600_000,
+                    owner = "mailer-2",
+                }
+            )
+        )!["messages"]!.AsArray();
+        await ada.PostAsync(
+            "queues/mails/nack",
+            new { leaseIds = taken.Take(3).Select(message => (string)message!["leaseId"]!), reason = "550 5.1.1 No such user here" }
+        );
     }
 
     /// <summary>Waits for a lock until the end of the world, and goes on once it stands in line.</summary>
     private async Task WaitAsync(string name, string owner)
     {
         int before = (int)(await ada.GetAsync($"locks/{name}"))!["queueLength"]!;
-        _waiting.Add(ada.PostAsync($"locks/{name}/acquire", new { owner, waitMs = 600_000, ttlMs = Day }, _end.Token));
-        await Testing.Eventually.TrueAsync($"{owner} stands in line", async () => (int)(await ada.GetAsync($"locks/{name}"))!["queueLength"]! > before, TimeSpan.FromSeconds(90));
+        _waiting.Add(
+            ada.PostAsync(
+                $"locks/{name}/acquire",
+                new
+                {
+                    owner,
+                    waitMs = 600_000,
+                    ttlMs = Day,
+                },
+                _end.Token
+            )
+        );
+        await Testing.Eventually.TrueAsync(
+            $"{owner} stands in line",
+            async () => (int)(await ada.GetAsync($"locks/{name}"))!["queueLength"]! > before,
+            TimeSpan.FromSeconds(90)
+        );
     }
 }

@@ -11,7 +11,11 @@ public sealed class ContractJsonTests
     {
         var reply = new CounterReply("c", 1, 2, new DateTimeOffset(2026, 1, 31, 10, 15, 0, 7, TimeSpan.FromHours(1)));
 
-        Assert.Contains("\"modifiedAt\":\"2026-01-31T09:15:00.007Z\"", JsonSerializer.Serialize(reply, ContractJson.Of<CounterReply>()), StringComparison.Ordinal);
+        Assert.Contains(
+            "\"modifiedAt\":\"2026-01-31T09:15:00.007Z\"",
+            JsonSerializer.Serialize(reply, ContractJson.Of<CounterReply>()),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -31,9 +35,12 @@ public sealed class ContractJsonTests
         Assert.NotEmpty(messages);
         Assert.All(messages, message => Assert.Equal(Members(message), Members(reflected.GetTypeInfo(message.Type))));
 
-        static JsonTypeInfo? Generated(Type type) => type.IsGenericTypeDefinition ? null : ContractJson.Options.TypeInfoResolver!.GetTypeInfo(type, ContractJson.Options);
+        static JsonTypeInfo? Generated(Type type) =>
+            type.IsGenericTypeDefinition ? null : ContractJson.Options.TypeInfoResolver!.GetTypeInfo(type, ContractJson.Options);
 
-        static IEnumerable<string> Members(JsonTypeInfo message) => message.Properties.Select(member =>
-            $"{member.Name}: {member.PropertyType} {member.Get is not null} {member.Set is not null} {member.IsRequired} {member.Order} {member.CustomConverter}");
+        static IEnumerable<string> Members(JsonTypeInfo message) =>
+            message.Properties.Select(member =>
+                $"{member.Name}: {member.PropertyType} {member.Get is not null} {member.Set is not null} {member.IsRequired} {member.Order} {member.CustomConverter}"
+            );
     }
 }

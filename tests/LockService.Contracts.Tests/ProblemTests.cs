@@ -5,8 +5,7 @@ namespace LockService.Contracts.Tests;
 
 public sealed class ProblemTests
 {
-    private const string LockHeld =
-        """
+    private const string LockHeld = """
         {"type":"/problems/lock-held","title":"The lock is held","status":409,"detail":"It is held.","code":"lock-held","traceId":"t",
          "holders":[{"owner":"a","mode":"shared","fencingToken":7,"acquiredAt":"2026-01-31T09:15:00.000Z","remainingMs":5,"metadata":{}}],
          "queueLength":2,"retryAfterMs":5,"later":"A member of a later version."}
@@ -25,12 +24,19 @@ public sealed class ProblemTests
     [Fact]
     public void What_a_kind_tells_besides_stands_between_what_all_tell()
     {
-        string json = JsonSerializer.Serialize(new CounterOutOfRangeProblem { Value = 4, RetryAfterMs = 1 }, ContractJson.Of<CounterOutOfRangeProblem>());
+        string json = JsonSerializer.Serialize(
+            new CounterOutOfRangeProblem { Value = 4, RetryAfterMs = 1 },
+            ContractJson.Of<CounterOutOfRangeProblem>()
+        );
 
         Assert.Equal("""{"type":"","title":"","status":0,"detail":"","code":"","traceId":"","value":4,"retryAfterMs":1}""", json);
     }
 
     [Fact]
     public void A_candidate_that_is_not_elected_is_also_told_that_nobody_leads() =>
-        Assert.Contains("\"leader\":null", JsonSerializer.Serialize(new NotElectedProblem(), ContractJson.Of<NotElectedProblem>()), StringComparison.Ordinal);
+        Assert.Contains(
+            "\"leader\":null",
+            JsonSerializer.Serialize(new NotElectedProblem(), ContractJson.Of<NotElectedProblem>()),
+            StringComparison.Ordinal
+        );
 }

@@ -9,7 +9,13 @@ public sealed class RequestCheckTests
     {
         var errors = new RequestErrors();
 
-        new AcquireRequest { TtlMs = 1, WaitMs = -1, Owner = "", Metadata = new Dictionary<string, string> { ["a"] = new('x', 5000) } }.Check(errors);
+        new AcquireRequest
+        {
+            TtlMs = 1,
+            WaitMs = -1,
+            Owner = "",
+            Metadata = new Dictionary<string, string> { ["a"] = new('x', 5000) },
+        }.Check(errors);
 
         Assert.Equal(["metadata", "owner", "ttlMs", "waitMs"], errors.ByMember.Keys);
     }

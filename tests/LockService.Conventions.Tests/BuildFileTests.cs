@@ -53,14 +53,17 @@ public sealed partial class BuildFileTests
             .Select(version => new Finding(file.Path, version.Line, $"{version.Value} is not one version. Write it as [1.2.3]."));
 
     private static IEnumerable<Finding> OwnVersion(SourceFile file) =>
-        Attributes(file, "PackageReference", "Version").Concat(Attributes(file, "PackageReference", "VersionOverride"))
+        Attributes(file, "PackageReference", "Version")
+            .Concat(Attributes(file, "PackageReference", "VersionOverride"))
             .Select(version => new Finding(file.Path, version.Line, "A package's version belongs in Directory.Packages.props."));
 
     private static IEnumerable<Finding> MachinePaths(SourceFile file) =>
         file.LinesWhere(MachinePath().IsMatch, "This is a path on somebody's machine. Others do not have it.");
 
     private static IEnumerable<(string Value, int Line)> Attributes(SourceFile file, string element, string attribute) =>
-        XDocument.Parse(file.Text, LoadOptions.SetLineInfo).Descendants(element)
+        XDocument
+            .Parse(file.Text, LoadOptions.SetLineInfo)
+            .Descendants(element)
             .Select(item => (item.Attribute(attribute)?.Value!, ((IXmlLineInfo)item).LineNumber))
             .Where(item => item.Item1 is not null);
 

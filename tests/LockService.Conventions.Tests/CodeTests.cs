@@ -62,9 +62,11 @@ public sealed class CodeTests
         return file.Nodes<MethodDeclarationSyntax>()
             .Where(method => method.Modifiers.Any(SyntaxKind.AsyncKeyword) && IsVoid(method.ReturnType))
             .Select(method => file.Finding(method.Identifier, message))
-            .Concat(file.Nodes<LocalFunctionStatementSyntax>()
-                .Where(function => function.Modifiers.Any(SyntaxKind.AsyncKeyword) && IsVoid(function.ReturnType))
-                .Select(function => file.Finding(function.Identifier, message)));
+            .Concat(
+                file.Nodes<LocalFunctionStatementSyntax>()
+                    .Where(function => function.Modifiers.Any(SyntaxKind.AsyncKeyword) && IsVoid(function.ReturnType))
+                    .Select(function => file.Finding(function.Identifier, message))
+            );
     }
 
     private static bool IsVoid(TypeSyntax type) =>
@@ -81,7 +83,8 @@ public sealed class CodeTests
             .Select(access => file.Finding(access, "Thread.Sleep. Wait on a condition instead."));
 
     private static IEnumerable<Finding> Regions(SourceFile file) =>
-        file.Syntax.DescendantTrivia(descendIntoTrivia: true)
+        file
+            .Syntax.DescendantTrivia(descendIntoTrivia: true)
             .Where(trivia => trivia.IsKind(SyntaxKind.RegionDirectiveTrivia))
             .Select(trivia => file.Finding(trivia, "A region hides that the file is too long. Split it."));
 
@@ -89,16 +92,19 @@ public sealed class CodeTests
         file.Nodes<IdentifierNameSyntax>()
             .Where(name => name.Identifier.Text == nameof(NotImplementedException))
             .Select(name => file.Finding(name, "Not implemented. Write it, or leave the member out."))
-            .Concat(file.Syntax.DescendantTrivia()
-                .Where(trivia => IsComment(trivia) && IsNoteToSelf(trivia.ToFullString()))
-                .Select(trivia => file.Finding(trivia, "A note to oneself. Do it, or open an issue.")));
+            .Concat(
+                file.Syntax.DescendantTrivia()
+                    .Where(trivia => IsComment(trivia) && IsNoteToSelf(trivia.ToFullString()))
+                    .Select(trivia => file.Finding(trivia, "A note to oneself. Do it, or open an issue."))
+            );
 
     private static bool IsNoteToSelf(string comment) =>
         comment.Contains("TO" + "DO", StringComparison.Ordinal) || comment.Contains("FIX" + "ME", StringComparison.Ordinal);
 
-    private static bool IsComment(SyntaxTrivia trivia) => trivia.Kind()
-        is SyntaxKind.SingleLineCommentTrivia
-        or SyntaxKind.MultiLineCommentTrivia
-        or SyntaxKind.SingleLineDocumentationCommentTrivia
-        or SyntaxKind.MultiLineDocumentationCommentTrivia;
+    private static bool IsComment(SyntaxTrivia trivia) =>
+        trivia.Kind()
+            is SyntaxKind.SingleLineCommentTrivia
+                or SyntaxKind.MultiLineCommentTrivia
+                or SyntaxKind.SingleLineDocumentationCommentTrivia
+                or SyntaxKind.MultiLineDocumentationCommentTrivia;
 }

@@ -11,20 +11,22 @@ public sealed class CycleTests
         Repository.Product.GroupBy(file => file.Project).SelectMany(project => Cycles([.. project])).ShouldBeNone();
 
     [Fact]
-    public void A_cycle_over_three_folders_is_found() => Cycles(
-    [
-        File("A", "using LockService.Recipes.B;"),
-        File("B", "using System;\nusing LockService.Recipes.C;"),
-        File("C", "using LockService.Recipes.A;"),
-    ]).ShouldBeOneAtLine(1);
+    public void A_cycle_over_three_folders_is_found() =>
+        Cycles([
+                File("A", "using LockService.Recipes.B;"),
+                File("B", "using System;\nusing LockService.Recipes.C;"),
+                File("C", "using LockService.Recipes.A;"),
+            ])
+            .ShouldBeOneAtLine(1);
 
     [Fact]
-    public void Folders_that_know_each_other_one_way_are_no_cycle() => Cycles(
-    [
-        File("A", "using LockService.Recipes.B;\nusing LockService.Recipes.C;"),
-        File("B", "using LockService.Recipes.C;\nusing LockService.Recipes;\nusing LockService.ZooKeeper;"),
-        File("C", "using LockService.Recipes.C;"),
-    ]).ShouldBeNone();
+    public void Folders_that_know_each_other_one_way_are_no_cycle() =>
+        Cycles([
+                File("A", "using LockService.Recipes.B;\nusing LockService.Recipes.C;"),
+                File("B", "using LockService.Recipes.C;\nusing LockService.Recipes;\nusing LockService.ZooKeeper;"),
+                File("C", "using LockService.Recipes.C;"),
+            ])
+            .ShouldBeNone();
 
     private static SourceFile File(string folder, string text) =>
         new($"src/LockService.Recipes/{folder}/One.cs", $"{text}\nnamespace LockService.Recipes.{folder};");
@@ -42,9 +44,17 @@ public sealed class CycleTests
             foreach (UsingDirectiveSyntax import in file.Nodes<UsingDirectiveSyntax>())
             {
                 string prefix = file.Project + ".";
-                if (import.Name?.ToString() is { } name && name.StartsWith(prefix, StringComparison.Ordinal) && name[prefix.Length..] != folder && folder.Length > 0)
+                if (
+                    import.Name?.ToString() is { } name
+                    && name.StartsWith(prefix, StringComparison.Ordinal)
+                    && name[prefix.Length..] != folder
+                    && folder.Length > 0
+                )
                 {
-                    known[folder].Add((name[prefix.Length..], file.Finding(import, $"{folder} knows {name[prefix.Length..]}, which knows it again.")));
+                    known[folder]
+                        .Add(
+                            (name[prefix.Length..], file.Finding(import, $"{folder} knows {name[prefix.Length..]}, which knows it again."))
+                        );
                 }
             }
         }
@@ -55,7 +65,11 @@ public sealed class CycleTests
 
     /// <summary>The import that closes a cycle, looked for in depth; null if there is none that was not found before.</summary>
     private static Finding? FindFrom(
-        string folder, Dictionary<string, List<(string Folder, Finding Import)>> known, HashSet<string> above, HashSet<string> done)
+        string folder,
+        Dictionary<string, List<(string Folder, Finding Import)>> known,
+        HashSet<string> above,
+        HashSet<string> done
+    )
     {
         if (done.Contains(folder))
         {

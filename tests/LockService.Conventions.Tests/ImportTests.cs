@@ -36,7 +36,10 @@ public sealed class ImportTests
         // Above these rooms are the primitives, which share a namespace.
         ("src/LockService.Recipes/Leases/", [Queueing]),
         ("src/LockService.Recipes/Engine/", ["LockService.Recipes.Leases", "LockService.Recipes.Bridges", Queueing]),
-        ("src/LockService.Recipes/Store/", ["LockService.Recipes.Engine", "LockService.Recipes.Leases", "LockService.Recipes.Bridges", Queueing]),
+        (
+            "src/LockService.Recipes/Store/",
+            ["LockService.Recipes.Engine", "LockService.Recipes.Leases", "LockService.Recipes.Bridges", Queueing]
+        ),
         // What all steps of the queue recipe share, what is known, what becomes of messages, and above that three that do not know each other.
         ("src/LockService.Recipes/Queues/Messages/", [$"{Queueing}.Backlog", $"{Queueing}.Deliveries", .. s_queueCallers]),
         ("src/LockService.Recipes/Queues/Backlog/", [$"{Queueing}.Deliveries", .. s_queueCallers]),
@@ -113,11 +116,16 @@ public sealed class ImportTests
 
     private static IEnumerable<Finding> Dependencies(SourceFile project) =>
         Items(project, "ProjectReference", "PackageReference", "FrameworkReference")
-            .Select(item =>
-                new Finding(project.Path, item.Line, $"{project.Project} must not depend on {item.Include}: every client would, too."));
+            .Select(item => new Finding(
+                project.Path,
+                item.Line,
+                $"{project.Project} must not depend on {item.Include}: every client would, too."
+            ));
 
     private static IEnumerable<(string Include, int Line)> Items(SourceFile project, params string[] kinds) =>
-        XDocument.Parse(project.Text, LoadOptions.SetLineInfo).Descendants()
+        XDocument
+            .Parse(project.Text, LoadOptions.SetLineInfo)
+            .Descendants()
             .Where(element => kinds.Contains(element.Name.LocalName))
             .Select(element => (element.Attribute("Include")!.Value, ((System.Xml.IXmlLineInfo)element).LineNumber));
 
@@ -145,7 +153,9 @@ public sealed class ImportTests
         IEnumerable<MemberAccessExpressionSyntax> accessed = file.Nodes<MemberAccessExpressionSyntax>()
             .Where(access => access.Parent is not MemberAccessExpressionSyntax)
             .Where(access => access.ToString().StartsWith("LockService.", StringComparison.Ordinal));
-        return imported.Concat<ExpressionOrPatternSyntax>(written).Concat(accessed)
+        return imported
+            .Concat<ExpressionOrPatternSyntax>(written)
+            .Concat(accessed)
             .Select(name => (name.ToString(), (Func<string, Finding>)(message => file.Finding(name, message))));
     }
 }

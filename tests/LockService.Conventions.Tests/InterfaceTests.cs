@@ -16,9 +16,10 @@ public sealed class InterfaceTests
     [Fact]
     public void An_interface_with_two_implementations_is_not() =>
         Superfluous([
-            new("src/P/I.cs", "interface IThing;"),
-            new("src/P/A.cs", "record struct A(int X) : P.IThing; class B : IDisposable, IThing;"),
-        ]).ShouldBeNone();
+                new("src/P/I.cs", "interface IThing;"),
+                new("src/P/A.cs", "record struct A(int X) : P.IThing; class B : IDisposable, IThing;"),
+            ])
+            .ShouldBeNone();
 
     private static IEnumerable<Finding> Superfluous(IReadOnlyList<SourceFile> files)
     {
@@ -28,16 +29,17 @@ public sealed class InterfaceTests
             .SelectMany(type => type.BaseList!.Types.Select(parent => (Parent: SimpleName(parent.Type), Type: type.Identifier.Text)))
             .ToLookup(pair => pair.Parent, pair => pair.Type);
         return from file in files
-               from type in file.Types.OfType<InterfaceDeclarationSyntax>()
-               let count = implementations[type.Identifier.Text].Distinct().Count()
-               where count < 2
-               select file.Finding(type.Identifier, $"{type.Identifier.Text} has {count} implementations. An interface needs two.");
+            from type in file.Types.OfType<InterfaceDeclarationSyntax>()
+            let count = implementations[type.Identifier.Text].Distinct().Count()
+            where count < 2
+            select file.Finding(type.Identifier, $"{type.Identifier.Text} has {count} implementations. An interface needs two.");
     }
 
-    private static string SimpleName(TypeSyntax type) => type switch
-    {
-        QualifiedNameSyntax qualified => qualified.Right.Identifier.Text,
-        SimpleNameSyntax simple => simple.Identifier.Text,
-        _ => type.ToString(),
-    };
+    private static string SimpleName(TypeSyntax type) =>
+        type switch
+        {
+            QualifiedNameSyntax qualified => qualified.Right.Identifier.Text,
+            SimpleNameSyntax simple => simple.Identifier.Text,
+            _ => type.ToString(),
+        };
 }

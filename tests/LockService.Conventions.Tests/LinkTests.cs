@@ -12,10 +12,12 @@ public sealed partial class LinkTests
     public void Every_link_leads_somewhere() => Documents.SelectMany(file => Dead(file, Repository.Files)).ShouldBeNone();
 
     [Fact]
-    public void Every_page_is_in_the_navigation_of_the_site() => NotInNavigation(Documents, Repository.File("deploy/site/mkdocs.yml")).ShouldBeNone();
+    public void Every_page_is_in_the_navigation_of_the_site() =>
+        NotInNavigation(Documents, Repository.File("deploy/site/mkdocs.yml")).ShouldBeNone();
 
     [Fact]
-    public void A_page_that_is_not_there_is_found() => NotInNavigation([Sample(""), Other], new("mkdocs.yml", "nav:\n  - A: a.md\n")).ShouldBeOneAtLine(1);
+    public void A_page_that_is_not_there_is_found() =>
+        NotInNavigation([Sample(""), Other], new("mkdocs.yml", "nav:\n  - A: a.md\n")).ShouldBeOneAtLine(1);
 
     [Theory]
     [InlineData("[b](c.md)")]
@@ -35,17 +37,28 @@ public sealed partial class LinkTests
     private static SourceFile Other => new("docs/b.md", "## Two words, and `code`\n");
 
     private static IEnumerable<Finding> NotInNavigation(IEnumerable<SourceFile> pages, SourceFile site) =>
-        pages.Where(page => page.Path.StartsWith("docs/", StringComparison.Ordinal) && !site.Lines.Any(line => line.EndsWith($": {page.Path[5..]}", StringComparison.Ordinal)))
+        pages
+            .Where(page =>
+                page.Path.StartsWith("docs/", StringComparison.Ordinal)
+                && !site.Lines.Any(line => line.EndsWith($": {page.Path[5..]}", StringComparison.Ordinal))
+            )
             .Select(page => new Finding(page.Path, 1, $"Readers of the site do not find this page. Add it to {site.Path}."));
 
     private static IEnumerable<Finding> Dead(SourceFile file, IReadOnlyList<SourceFile> files) =>
-        file.Lines.SelectMany((line, i) => Link().Matches(Code().Replace(line, ""))
-            .Where(link => !Exists(file, link.Groups[1].Value, link.Groups[2].Value, files))
-            .Select(link => new Finding(file.Path, i + 1, $"{link.Value} leads nowhere.")));
+        file.Lines.SelectMany(
+            (line, i) =>
+                Link()
+                    .Matches(Code().Replace(line, ""))
+                    .Where(link => !Exists(file, link.Groups[1].Value, link.Groups[2].Value, files))
+                    .Select(link => new Finding(file.Path, i + 1, $"{link.Value} leads nowhere."))
+        );
 
     private static bool Exists(SourceFile from, string path, string heading, IReadOnlyList<SourceFile> files)
     {
-        string target = path.Length == 0 ? from.Path : Path.GetRelativePath(".", Path.Combine(Path.GetDirectoryName(from.Path)!, path)).Replace('\\', '/');
+        string target =
+            path.Length == 0
+                ? from.Path
+                : Path.GetRelativePath(".", Path.Combine(Path.GetDirectoryName(from.Path)!, path)).Replace('\\', '/');
         return heading.Length == 0
             ? files.Any(file => file.Path == target || file.Path.StartsWith(target + "/", StringComparison.Ordinal))
             : files.Any(file => file.Path == target && file.Lines.Any(line => line.StartsWith('#') && Anchor(line) == heading));

@@ -5,7 +5,17 @@ namespace LockService.Conventions.Tests;
 public sealed class NamingTests
 {
     private static readonly string[] s_forbiddenEndings =
-        ["Manager", "Helper", "Helpers", "Util", "Utils", "Impl", "Base", "Common", "Info"];
+    [
+        "Manager",
+        "Helper",
+        "Helpers",
+        "Util",
+        "Utils",
+        "Impl",
+        "Base",
+        "Common",
+        "Info",
+    ];
 
     [Fact]
     public void Type_names_are_nouns_a_user_would_say() =>
@@ -28,7 +38,8 @@ public sealed class NamingTests
 
     [Fact]
     public void A_namespace_that_ends_like_a_type_is_found() =>
-        NamesUsedTwice([new("src/P/Session/Loop.cs", "namespace P.Session; class Loop;"), new("src/P/Session.cs", "\nclass Session;")]).ShouldBeOneAtLine(2);
+        NamesUsedTwice([new("src/P/Session/Loop.cs", "namespace P.Session; class Loop;"), new("src/P/Session.cs", "\nclass Session;")])
+            .ShouldBeOneAtLine(2);
 
     private static IEnumerable<Finding> EmptyNames(SourceFile file) =>
         from type in file.Types
@@ -42,8 +53,8 @@ public sealed class NamingTests
         List<SourceFile> files = [.. project];
         HashSet<string> namespaces = [.. files.SelectMany(file => file.Namespace)];
         return from file in files
-               from type in file.Types
-               where namespaces.Contains(type.Identifier.Text)
-               select file.Finding(type.Identifier, $"A namespace of this project is called {type.Identifier.Text} too. Rename one of them.");
+            from type in file.Types
+            where namespaces.Contains(type.Identifier.Text)
+            select file.Finding(type.Identifier, $"A namespace of this project is called {type.Identifier.Text} too. Rename one of them.");
     }
 }

@@ -12,7 +12,18 @@ namespace LockService.Conventions.Tests;
 public sealed partial class OptionsTests
 {
     private static readonly string[] s_quantities =
-        ["int", "long", "short", "byte", "uint", "ulong", "double", "float", "decimal", "TimeSpan"];
+    [
+        "int",
+        "long",
+        "short",
+        "byte",
+        "uint",
+        "ulong",
+        "double",
+        "float",
+        "decimal",
+        "TimeSpan",
+    ];
 
     [Fact]
     public void Options_state_their_default_and_range() => Repository.Product.SelectMany(Undocumented).ShouldBeNone();
@@ -56,20 +67,26 @@ public sealed partial class OptionsTests
         let missing = Missing(property)
         where missing is not null
         select file.Finding(
-            property.Identifier, $"The comment of {type.Identifier.Text}.{property.Identifier.Text} does not state {missing}.");
+            property.Identifier,
+            $"The comment of {type.Identifier.Text}.{property.Identifier.Text} does not state {missing}."
+        );
 
     private static bool IsPublic(PropertyDeclarationSyntax property) => property.Modifiers.Any(SyntaxKind.PublicKeyword);
 
     private static bool IsSettable(PropertyDeclarationSyntax property) =>
         property.AccessorList?.Accessors.Any(accessor =>
-            accessor.Modifiers.Count == 0
-            && accessor.Kind() is SyntaxKind.InitAccessorDeclaration or SyntaxKind.SetAccessorDeclaration) ?? false;
+            accessor.Modifiers.Count == 0 && accessor.Kind() is SyntaxKind.InitAccessorDeclaration or SyntaxKind.SetAccessorDeclaration
+        )
+        ?? false;
 
     private static string? Missing(PropertyDeclarationSyntax property)
     {
-        string comment = string.Concat(property.GetLeadingTrivia()
-            .Where(trivia => trivia.IsKind(SyntaxKind.SingleLineDocumentationCommentTrivia))
-            .Select(trivia => trivia.ToFullString()));
+        string comment = string.Concat(
+            property
+                .GetLeadingTrivia()
+                .Where(trivia => trivia.IsKind(SyntaxKind.SingleLineDocumentationCommentTrivia))
+                .Select(trivia => trivia.ToFullString())
+        );
         string type = property.Type.ToString().TrimEnd('?').Split('.')[^1];
         bool hasDefault = !property.Modifiers.Any(SyntaxKind.RequiredKeyword) && !type.EndsWith("Options", StringComparison.Ordinal);
         if (hasDefault && !comment.Contains("default", StringComparison.OrdinalIgnoreCase))

@@ -5,7 +5,21 @@ internal static class Repository
 {
     /// <summary>What .gitignore names, and git's own directory.</summary>
     private static readonly string[] s_notTracked =
-        [".git", "artifacts", ".data", ".vs", ".vscode", "TestResults", "node_modules", "dist", "__pycache__", ".mypy_cache", ".ruff_cache", "bin", "obj"];
+    [
+        ".git",
+        "artifacts",
+        ".data",
+        ".vs",
+        ".vscode",
+        "TestResults",
+        "node_modules",
+        "dist",
+        "__pycache__",
+        ".mypy_cache",
+        ".ruff_cache",
+        "bin",
+        "obj",
+    ];
 
     private static readonly string s_root = FindRoot();
 
@@ -19,8 +33,7 @@ internal static class Repository
     internal static IReadOnlyList<SourceFile> Tests { get; } = [.. Files.Where(file => IsUnder(file, "tests/", ".cs"))];
 
     /// <summary>The project files of the product.</summary>
-    internal static IReadOnlyList<SourceFile> Projects { get; } =
-        [.. Files.Where(file => IsUnder(file, "src/", ".csproj"))];
+    internal static IReadOnlyList<SourceFile> Projects { get; } = [.. Files.Where(file => IsUnder(file, "src/", ".csproj"))];
 
     internal static SourceFile File(string path) => Files.Single(file => file.Path == path);
 
@@ -36,7 +49,8 @@ internal static class Repository
     }
 
     private static IEnumerable<string> Walk(string directory) =>
-        Directory.EnumerateFileSystemEntries(directory)
+        Directory
+            .EnumerateFileSystemEntries(directory)
             .Where(entry => !s_notTracked.Contains(Path.GetFileName(entry)))
             .SelectMany(entry => Directory.Exists(entry) ? Walk(entry) : [entry]);
 

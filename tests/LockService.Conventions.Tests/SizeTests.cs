@@ -7,8 +7,7 @@ public sealed class SizeTests
     private const int LongestFile = 400;
 
     [Fact]
-    public void No_source_file_has_more_than_400_lines() =>
-        Repository.Product.Concat(Repository.Tests).SelectMany(TooLong).ShouldBeNone();
+    public void No_source_file_has_more_than_400_lines() => Repository.Product.Concat(Repository.Tests).SelectMany(TooLong).ShouldBeNone();
 
     [Fact]
     public void A_file_of_401_lines_is_found() =>
@@ -22,7 +21,10 @@ public sealed class SizeTests
         if (file.Lines.Count > LongestFile)
         {
             yield return new Finding(
-                file.Path, file.Lines.Count, $"More than {LongestFile} lines are a design fault. Split the file by concept.");
+                file.Path,
+                file.Lines.Count,
+                $"More than {LongestFile} lines are a design fault. Split the file by concept."
+            );
         }
     }
 }

@@ -19,7 +19,8 @@ public sealed class SkippedTests
     private static IEnumerable<Finding> Skipped(SourceFile file) =>
         file.Nodes<AttributeArgumentSyntax>()
             .Where(argument => argument.NameEquals?.Name.Identifier.Text == "Skip")
-            .Concat<SyntaxNode>(file.Nodes<AssignmentExpressionSyntax>()
-                .Where(assignment => assignment.Left.ToString() is "Skip" or "this.Skip"))
+            .Concat<SyntaxNode>(
+                file.Nodes<AssignmentExpressionSyntax>().Where(assignment => assignment.Left.ToString() is "Skip" or "this.Skip")
+            )
             .Select(place => file.Finding(place, "A skipped test. Fix it, or delete it."));
 }

@@ -25,7 +25,8 @@ internal sealed class SourceFile(string path, string text)
 
     /// <summary>The parts of the file's namespace below that of its project. Folders may share a namespace, so that none ends like a type.</summary>
     internal IReadOnlyList<string> Namespace =>
-        Nodes<BaseNamespaceDeclarationSyntax>().FirstOrDefault()?.Name.ToString() is { } name && name.StartsWith(Project + ".", StringComparison.Ordinal)
+        Nodes<BaseNamespaceDeclarationSyntax>().FirstOrDefault()?.Name.ToString() is { } name
+        && name.StartsWith(Project + ".", StringComparison.Ordinal)
             ? name[(Project.Length + 1)..].Split('.')
             : [];
 
@@ -33,8 +34,7 @@ internal sealed class SourceFile(string path, string text)
     internal IEnumerable<BaseTypeDeclarationSyntax> Types => Nodes<BaseTypeDeclarationSyntax>();
 
     internal IEnumerable<T> Nodes<T>()
-        where T : SyntaxNode =>
-        Syntax.DescendantNodes().OfType<T>();
+        where T : SyntaxNode => Syntax.DescendantNodes().OfType<T>();
 
     internal Finding Finding(SyntaxNodeOrToken place, string message) =>
         new(Path, place.GetLocation()!.GetLineSpan().StartLinePosition.Line + 1, message);

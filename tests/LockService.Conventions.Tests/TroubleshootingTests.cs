@@ -10,7 +10,10 @@ public sealed partial class TroubleshootingTests
 
     /// <summary>The projects whose log is that of the service.</summary>
     private static IEnumerable<SourceFile> Service =>
-        Repository.Product.Where(file => !file.Path.StartsWith("src/LockService.Cli/", StringComparison.Ordinal) && !file.Path.StartsWith("src/LockService.Client/", StringComparison.Ordinal));
+        Repository.Product.Where(file =>
+            !file.Path.StartsWith("src/LockService.Cli/", StringComparison.Ordinal)
+            && !file.Path.StartsWith("src/LockService.Client/", StringComparison.Ordinal)
+        );
 
     [Fact]
     public void Every_warning_has_an_entry() => Service.SelectMany(file => Unexplained(file, Repository.File(Page))).ShouldBeNone();
@@ -19,32 +22,47 @@ public sealed partial class TroubleshootingTests
     public void Every_entry_is_about_a_warning() => Stale(Repository.File(Page), Service).ShouldBeNone();
 
     [Fact]
-    public void A_warning_without_an_entry_is_found() => Unexplained(Log("The disk of {Server} is slow"), Entry("The disk of … is full")).ShouldBeOneAtLine(2);
+    public void A_warning_without_an_entry_is_found() =>
+        Unexplained(Log("The disk of {Server} is slow"), Entry("The disk of … is full")).ShouldBeOneAtLine(2);
 
     [Fact]
-    public void An_entry_without_a_warning_is_found() => Stale(Entry("The disk of … is full"), [Log("The disk of {Server} is slow")]).ShouldBeOneAtLine(2);
+    public void An_entry_without_a_warning_is_found() =>
+        Stale(Entry("The disk of … is full"), [Log("The disk of {Server} is slow")]).ShouldBeOneAtLine(2);
 
     [Fact]
-    public void An_entry_may_have_the_first_words_only() => Unexplained(Log("The disk of {Server} is full: {Reason}"), Entry("The disk of … is full")).ShouldBeNone();
+    public void An_entry_may_have_the_first_words_only() =>
+        Unexplained(Log("The disk of {Server} is full: {Reason}"), Entry("The disk of … is full")).ShouldBeNone();
 
-    private static SourceFile Log(string message) => new("src/P/A.cs", $"class A\n    [LoggerMessage(1, LogLevel.Warning, \"{message}\")]\n");
+    private static SourceFile Log(string message) =>
+        new("src/P/A.cs", $"class A\n    [LoggerMessage(1, LogLevel.Warning, \"{message}\")]\n");
 
     private static SourceFile Entry(string message) => new(Page, $"## Messages in the log\n| `{message}` | Wait |\n");
 
     private static IEnumerable<Finding> Unexplained(SourceFile file, SourceFile page) =>
         from Match warning in Warning().Matches(file.Text)
         where !Entries(page).Any(entry => entry.Pattern.IsMatch(warning.Groups[1].Value))
-        select new Finding(file.Path, file.Text[..warning.Index].Count(c => c == '\n') + 1, $"'{warning.Groups[1].Value}' has no entry in {Page}. Say there what the operator should do.");
+        select new Finding(
+            file.Path,
+            file.Text[..warning.Index].Count(c => c == '\n') + 1,
+            $"'{warning.Groups[1].Value}' has no entry in {Page}. Say there what the operator should do."
+        );
 
     private static IEnumerable<Finding> Stale(SourceFile page, IEnumerable<SourceFile> files)
     {
         string[] warnings = [.. files.SelectMany(file => Warning().Matches(file.Text)).Select(warning => warning.Groups[1].Value)];
-        return Entries(page).Where(entry => !warnings.Any(entry.Pattern.IsMatch)).Select(entry => new Finding(page.Path, entry.Line, "No warning begins like this."));
+        return Entries(page)
+            .Where(entry => !warnings.Any(entry.Pattern.IsMatch))
+            .Select(entry => new Finding(page.Path, entry.Line, "No warning begins like this."));
     }
 
     private static IEnumerable<(int Line, Regex Pattern)> Entries(SourceFile page) =>
-        page.Lines.Index().SkipWhile(line => line.Item != "## Messages in the log").Where(line => line.Item.StartsWith("| `", StringComparison.Ordinal))
-            .Select(line => (line.Index + 1, new Regex($"^{Regex.Escape(line.Item.Split('`')[1]).Replace("…", ".*", StringComparison.Ordinal)}")));
+        page
+            .Lines.Index()
+            .SkipWhile(line => line.Item != "## Messages in the log")
+            .Where(line => line.Item.StartsWith("| `", StringComparison.Ordinal))
+            .Select(line =>
+                (line.Index + 1, new Regex($"^{Regex.Escape(line.Item.Split('`')[1]).Replace("…", ".*", StringComparison.Ordinal)}"))
+            );
 
     [GeneratedRegex("""LogLevel\.(?:Warning|Error|Critical),\s*"([^"]+)""")]
     private static partial Regex Warning();

@@ -18,13 +18,21 @@ public sealed partial class WordTests
     ];
 
     /// <summary>The pages for users. Those in docs/reference are made of the contract.</summary>
-    private static IEnumerable<SourceFile> Pages => Repository.Files.Where(file =>
-        file.Path is "README.md" or "examples/README.md"
-        || (file.Path.StartsWith("docs/", StringComparison.Ordinal) && file.Path.EndsWith(".md", StringComparison.Ordinal) && !file.Path.StartsWith("docs/reference/", StringComparison.Ordinal)));
+    private static IEnumerable<SourceFile> Pages =>
+        Repository.Files.Where(file =>
+            file.Path is "README.md" or "examples/README.md"
+            || (
+                file.Path.StartsWith("docs/", StringComparison.Ordinal)
+                && file.Path.EndsWith(".md", StringComparison.Ordinal)
+                && !file.Path.StartsWith("docs/reference/", StringComparison.Ordinal)
+            )
+        );
 
     /// <summary>What is said in code, its messages and its comments.</summary>
-    private static IEnumerable<SourceFile> Sources => Repository.Files.Where(file =>
-        file.Path.StartsWith("src/", StringComparison.Ordinal) && Path.GetExtension(file.Path) is ".cs" or ".js");
+    private static IEnumerable<SourceFile> Sources =>
+        Repository.Files.Where(file =>
+            file.Path.StartsWith("src/", StringComparison.Ordinal) && Path.GetExtension(file.Path) is ".cs" or ".js"
+        );
 
     [Fact]
     public void Pages_use_the_terms_of_the_field() => Pages.SelectMany(Homemade).ShouldBeNone();
@@ -45,7 +53,10 @@ public sealed partial class WordTests
 
     private static IEnumerable<Finding> Homemade(SourceFile file) =>
         from word in s_words
-        from finding in file.LinesWhere(line => word.Word.IsMatch(Code().Replace(line, "")), $"Write '{word.Instead}': readers search for the terms of the field.")
+        from finding in file.LinesWhere(
+            line => word.Word.IsMatch(Code().Replace(line, "")),
+            $"Write '{word.Instead}': readers search for the terms of the field."
+        )
         select finding;
 
     private static Regex Whole(string words) => new($@"\b({words})\b", RegexOptions.IgnoreCase);

@@ -21,7 +21,11 @@ public sealed class AlertTests : IAsyncLifetime
     {
         _network = new Link(_store.Port);
         string[] settings = ["ZooKeeperMegabytes=1", "MaxWaiters=1", "SweepIntervalMs=1000", "SessionTimeoutMs=60000"];
-        _service = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"127.0.0.1:{_network.Port}", [.. settings.Select(one => $"--LockService:{one}")]);
+        _service = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            $"127.0.0.1:{_network.Port}",
+            [.. settings.Select(one => $"--LockService:{one}")]
+        );
         _caller = new ServiceCaller([_service.Http]);
         await _service.ReadyAsync();
         _prometheus = new Prometheus(_service.Address);
@@ -81,7 +85,15 @@ public sealed class AlertTests : IAsyncLifetime
         await CauseAsync("DeadLetters", async () =>
         {
             await PostAsync("queues/jobs/enqueue", new { body = 2 });
-            await PostAsync("queues/jobs/dequeue", new { max = 10, leaseMs = 1000, waitMs = 1000 });
+            await PostAsync(
+                "queues/jobs/dequeue",
+                new
+                {
+                    max = 10,
+                    leaseMs = 1000,
+                    waitMs = 1000,
+                }
+            );
         });
     }
 
@@ -98,7 +110,8 @@ public sealed class AlertTests : IAsyncLifetime
         await FiresAsync(alert, fault);
     }
 
-    private Task QuietAsync(string alert) => UntilAsync($"{alert} does not fire without its fault", async () => await FiringAsync(alert) is null);
+    private Task QuietAsync(string alert) =>
+        UntilAsync($"{alert} does not fire without its fault", async () => await FiringAsync(alert) is null);
 
     /// <summary>Repeats the fault until the alert fires.</summary>
     private async Task FiresAsync(string alert, Func<Task>? fault = null)
@@ -117,25 +130,32 @@ public sealed class AlertTests : IAsyncLifetime
     }
 
     private async Task<JsonNode?> FiringAsync(string alert) =>
-        (await _prometheus.RulesAsync()).Single(rule => (string?)rule!["name"] == alert)!["alerts"]!.AsArray().FirstOrDefault()?["annotations"];
+        (await _prometheus.RulesAsync()).Single(rule => (string?)rule!["name"] == alert)!["alerts"]!
+            .AsArray()
+            .FirstOrDefault()
+            ?["annotations"];
 
     private Task<Reply?> PostAsync(string path, object body) => _caller.PostAsync(0, $"/v1/{path}", body);
 
     private static Task TenTimesAsync(Func<Task> call) => Task.WhenAll(Enumerable.Range(0, 10).Select(_ => call()));
 
     /// <summary>Looks seldom: nothing changes between two evaluations.</summary>
-    private static Task UntilAsync(string reason, Func<Task<bool>> condition) => Eventually.TrueAsync(
-        reason,
-        async () =>
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(250), TimeProvider.System);
-            return await condition();
-        },
-        s_deadline);
+    private static Task UntilAsync(string reason, Func<Task<bool>> condition) =>
+        Eventually.TrueAsync(
+            reason,
+            async () =>
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(250), TimeProvider.System);
+                return await condition();
+            },
+            s_deadline
+        );
 
     private static IEnumerable<string> PanelQueries() =>
         from dashboard in Directory.GetFiles(Repository.File("deploy/dashboards"))
         from panel in JsonNode.Parse(File.ReadAllText(dashboard))!["panels"]!.AsArray()
         from target in panel!["targets"] as JsonArray ?? []
-        select ((string)target!["expr"]!).Replace("$__rate_interval", "5m", StringComparison.Ordinal).Replace("$instance", ".*", StringComparison.Ordinal);
+        select ((string)target!["expr"]!)
+            .Replace("$__rate_interval", "5m", StringComparison.Ordinal)
+            .Replace("$instance", ".*", StringComparison.Ordinal);
 }

@@ -25,9 +25,12 @@ internal sealed class BalancedCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
             config = config.Replace($":{8081 + i}", $":{_instances[i].Address.Port}", StringComparison.Ordinal);
         }
 
-        config = $"global\n  stats socket 127.0.0.1:{_adminPort} level admin\n{config.Replace(":8080", $":{Address.Port}", StringComparison.Ordinal)}";
+        config =
+            $"global\n  stats socket 127.0.0.1:{_adminPort} level admin\n{config.Replace(":8080", $":{Address.Port}", StringComparison.Ordinal)}";
         _haproxy = new Shell("""echo "$1" > haproxy.cfg; haproxy -W -f haproxy.cfg""", config);
-        await Eventually.TrueAsync("HAProxy listens", () => _haproxy.Output.Any(line => line.Contains("Loading success", StringComparison.Ordinal)));
+        await Eventually.TrueAsync("HAProxy listens", () =>
+            _haproxy.Output.Any(line => line.Contains("Loading success", StringComparison.Ordinal))
+        );
         await AllAreUsedAsync();
     }
 
@@ -67,9 +70,13 @@ internal sealed class BalancedCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
         return instance;
     }
 
-    private Task AllAreUsedAsync() => Eventually.TrueAsync(
-        "HAProxy uses all instances",
-        async () => (await AskHaproxyAsync("show stat")).Split('\n').Count(line => line.Contains(",UP,", StringComparison.Ordinal) && line.Contains("L7OK", StringComparison.Ordinal)) == s_names.Length);
+    private Task AllAreUsedAsync() =>
+        Eventually.TrueAsync("HAProxy uses all instances", async () =>
+            (await AskHaproxyAsync("show stat"))
+                .Split('\n')
+                .Count(line => line.Contains(",UP,", StringComparison.Ordinal) && line.Contains("L7OK", StringComparison.Ordinal))
+            == s_names.Length
+        );
 
     private async Task<string> AskHaproxyAsync(string command)
     {

@@ -7,8 +7,7 @@ namespace LockService.Deploy.Tests;
 /// <summary>A Prometheus that scrapes one instance. It has the alerts as they are, but they fire without waiting for their <c>for</c>.</summary>
 internal sealed class Prometheus : IAsyncDisposable
 {
-    private const string Script =
-        """
+    private const string Script = """
         sed '/^ *for: /d' "$repository/deploy/helm/alerts.yaml" > alerts.yaml
         cat > prometheus.yaml << END
         global: { scrape_interval: 2s, evaluation_interval: 500ms }
@@ -25,7 +24,8 @@ internal sealed class Prometheus : IAsyncDisposable
 
     internal bool IsReady => _shell.Output.Any(line => line.Contains("Server is ready", StringComparison.Ordinal));
 
-    internal async Task<bool> FindsAsync(string query) => (await GetAsync($"query?query={Uri.EscapeDataString(query)}"))["result"]!.AsArray().Count > 0;
+    internal async Task<bool> FindsAsync(string query) =>
+        (await GetAsync($"query?query={Uri.EscapeDataString(query)}"))["result"]!.AsArray().Count > 0;
 
     internal async Task<JsonArray> RulesAsync() => (await GetAsync("rules"))["groups"]![0]!["rules"]!.AsArray();
 

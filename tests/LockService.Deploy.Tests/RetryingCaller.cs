@@ -30,7 +30,11 @@ internal sealed class RetryingCaller(Uri address) : IDisposable
         string key = $"{Guid.NewGuid()}";
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            using var request = new HttpRequestMessage(method, $"/v1/{path}") { Content = body is null ? null : JsonContent.Create(body), Headers = { { "Idempotency-Key", key } } };
+            using var request = new HttpRequestMessage(method, $"/v1/{path}")
+            {
+                Content = body is null ? null : JsonContent.Create(body),
+                Headers = { { "Idempotency-Key", key } },
+            };
             TimeSpan? pause = null;
             try
             {

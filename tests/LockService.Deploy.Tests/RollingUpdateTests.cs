@@ -44,7 +44,10 @@ public sealed class RollingUpdateTests : IAsyncLifetime
             int before = _prompt.Failures.Count;
 
             await UnderLoadAsync(() => ReplaceInstancesAsync(ServiceProcess.BuiltAssembly));
-            Assert.True(_prompt.Failures.Count == before, $"Requests that did not wait have failed:\n{string.Join('\n', _prompt.Failures.Skip(before))}");
+            Assert.True(
+                _prompt.Failures.Count == before,
+                $"Requests that did not wait have failed:\n{string.Join('\n', _prompt.Failures.Skip(before))}"
+            );
             await UnderLoadAsync(_cluster.RestartZooKeepersAsync);
 
             await QueueHasAsync(Waiters);
@@ -89,14 +92,16 @@ public sealed class RollingUpdateTests : IAsyncLifetime
         Task RenewAsync() => _prompt.PostAsync("locks/kept/renew", new { leaseId = (string?)lease["leaseId"] });
         Func<Task>[] callers = [RenewAsync, CountAsync, CountAsync, CountAsync, PassMessageAsync, ContendAsync, ContendAsync, ContendAsync];
         Task updating = update();
-        Task load = Task.WhenAll(callers.Select(async call =>
-        {
-            while (!updating.IsCompleted)
+        Task load = Task.WhenAll(
+            callers.Select(async call =>
             {
-                await call();
-                await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System);
-            }
-        }));
+                while (!updating.IsCompleted)
+                {
+                    await call();
+                    await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System);
+                }
+            })
+        );
         await Task.WhenAll(load, updating);
 
         await RenewAsync();
@@ -114,7 +119,9 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     {
         string body = $"{Guid.NewGuid()}";
         await _prompt.PostAsync("queues/jobs/enqueue", new { body });
-        JsonNode message = Assert.Single((await _waiting.PostAsync("queues/jobs/dequeue", new { max = 10, waitMs = 60_000 }))["messages"]!.AsArray())!;
+        JsonNode message = Assert.Single(
+            (await _waiting.PostAsync("queues/jobs/dequeue", new { max = 10, waitMs = 60_000 }))["messages"]!.AsArray()
+        )!;
         Assert.Equal(body, (string?)message["body"]);
         await _prompt.PostAsync("queues/jobs/ack", new { leaseIds = new[] { (string?)message["leaseId"] } });
     }
@@ -149,10 +156,15 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     }
 
     private Task QueueHasAsync(int waiters) =>
-        Eventually.TrueAsync($"{waiters} callers wait", async () => (int)(await _prompt.GetAsync("locks/queue"))["queueLength"]! == waiters);
+        Eventually.TrueAsync($"{waiters} callers wait", async () =>
+            (int)(await _prompt.GetAsync("locks/queue"))["queueLength"]! == waiters
+        );
 
-    private Task<JsonNode> ReleaseAsync(string name, JsonNode lease) => _prompt.PostAsync($"locks/{name}/release", new { leaseId = (string?)lease["leaseId"] });
+    private Task<JsonNode> ReleaseAsync(string name, JsonNode lease) =>
+        _prompt.PostAsync($"locks/{name}/release", new { leaseId = (string?)lease["leaseId"] });
 
-    private void Report(string what) => Shell.Report(
-        $"Figure: {_prompt.Succeeded + _waiting.Succeeded} requests during {what}, none lost. Retries: {_waiting.Failures.Count} of requests that wait, {_prompt.Failures.Count} of others.");
+    private void Report(string what) =>
+        Shell.Report(
+            $"Figure: {_prompt.Succeeded + _waiting.Succeeded} requests during {what}, none lost. Retries: {_waiting.Failures.Count} of requests that wait, {_prompt.Failures.Count} of others."
+        );
 }

@@ -11,8 +11,7 @@ namespace LockService.Deploy.Tests;
 internal sealed class Shell : IAsyncDisposable
 {
     /// <summary>Prints the exit code of the commands. When the pipe from the test process closes, it kills their process group and removes their directory.</summary>
-    private const string Watchdog =
-        """
+    private const string Watchdog = """
         set -m
         {
           { bash -c "$@" < /dev/null &> output; echo $?; } &
@@ -32,7 +31,10 @@ internal sealed class Shell : IAsyncDisposable
         string common = Repository.File("tests/LockService.Deploy.Tests/Scripts/common.sh");
         var start = new ProcessStartInfo("bash", ["-c", Watchdog, _directory.FullName, $"source \"$0\"\n{commands}", common, .. arguments])
         {
-            WorkingDirectory = _directory.FullName, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            WorkingDirectory = _directory.FullName,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         };
         ServiceProcess.HideTestVariables(start);
         start.Environment["SERVICE"] = ServiceProcess.BuiltAssembly;
@@ -51,14 +53,21 @@ internal sealed class Shell : IAsyncDisposable
     internal static async Task RunAsync(string script, params string[] arguments)
     {
         await using var shell = new Shell($"source \"$scripts/{script}\"", arguments);
-        string? exitCode = await Eventually.CompletesAsync($"{script} ends", shell._process.StandardOutput.ReadLineAsync(), TimeSpan.FromHours(1));
+        string? exitCode = await Eventually.CompletesAsync(
+            $"{script} ends",
+            shell._process.StandardOutput.ReadLineAsync(),
+            TimeSpan.FromHours(1)
+        );
         Assert.True(exitCode == "0", string.Join('\n', shell.Output.TakeLast(200)));
         Report(shell.Output.Where(line => line.StartsWith("Figure: ", StringComparison.Ordinal)));
     }
 
     /// <summary>Adds to what <c>tests/run.sh</c> prints at its end.</summary>
     internal static void Report(params IEnumerable<string> lines) =>
-        File.AppendAllLines(Path.Combine(Directory.CreateDirectory(Repository.File("artifacts/test-results")).FullName, "deploy.txt"), lines);
+        File.AppendAllLines(
+            Path.Combine(Directory.CreateDirectory(Repository.File("artifacts/test-results")).FullName, "deploy.txt"),
+            lines
+        );
 
     public async ValueTask DisposeAsync()
     {

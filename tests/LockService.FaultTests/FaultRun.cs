@@ -23,7 +23,11 @@ internal sealed class FaultRun(FaultRunOptions options)
     /// <exception cref="Exception">The suite itself failed; what the service does wrong is in the report.</exception>
     internal async Task<FaultReport> RunAsync()
     {
-        await using FaultCluster cluster = await (options.IsEmbedded ? FaultCluster.StartEmbeddedAsync(options.Assembly) : FaultCluster.StartAsync(options.Assembly, beginsCalm: true));
+        await using FaultCluster cluster = await (
+            options.IsEmbedded
+                ? FaultCluster.StartEmbeddedAsync(options.Assembly)
+                : FaultCluster.StartAsync(options.Assembly, beginsCalm: true)
+        );
         IReadOnlyList<IWorkload> workloads = options.Workloads(cluster, options.Seed, _start);
         var pulse = new Pulse(cluster, _clock, _start);
         var store = new StorePulse(cluster, _clock, _start);
@@ -79,7 +83,10 @@ internal sealed class FaultRun(FaultRunOptions options)
             Silences = [.. scheduler.Timeline.SilencesByThemselves],
             Operations = workloads.ToDictionary(workload => workload.Name, workload => workload.Operations),
             Pulses = pulse.Written,
-            Sockets = (cluster.Instances.Sum(instance => instance.Socket.Requests), cluster.Instances.Sum(instance => instance.Socket.Opened)),
+            Sockets = (
+                cluster.Instances.Sum(instance => instance.Socket.Requests),
+                cluster.Instances.Sum(instance => instance.Socket.Opened)
+            ),
             Unknown = workloads.ToDictionary(workload => workload.Name, workload => workload.Unknown),
             Recoveries = pulse.After(scheduler.Timeline.Faults),
             Reports = [.. workloads.SelectMany(workload => workload.Check(scheduler.Timeline)), convergence.Report()],
@@ -96,7 +103,11 @@ internal sealed class FaultRun(FaultRunOptions options)
     {
         // On the embedded store clients make 200,000 operations before the first fault.
         long before = workloads.Sum(workload => workload.Operations);
-        while (!faults.IsCancellationRequested && KillsOf(cluster) < options.Kills && workloads.Sum(workload => workload.Operations) - before < options.Operations)
+        while (
+            !faults.IsCancellationRequested
+            && KillsOf(cluster) < options.Kills
+            && workloads.Sum(workload => workload.Operations) - before < options.Operations
+        )
         {
             await Task.Delay(TimeSpan.FromMilliseconds(100), _clock, faults.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -111,12 +122,33 @@ internal sealed class FaultRun(FaultRunOptions options)
     {
         string directory = Repository.File("artifacts/test-results/evidence");
         Directory.CreateDirectory(directory);
-        await File.WriteAllLinesAsync(Path.Combine(directory, "faults.txt"), timeline.Faults.Select(fault =>
-            string.Create(CultureInfo.InvariantCulture, $"{fault.Began.TotalSeconds:F3} to {fault.Ended.TotalSeconds:F3} s: {fault.Kind}{(fault.Alone ? ", alone" : "")}")));
-        await File.WriteAllLinesAsync(Path.Combine(directory, "stalls.txt"), timeline.Stalls.Select(stall =>
-            string.Create(CultureInfo.InvariantCulture, $"{stall.From.TotalSeconds:F3} to {stall.To.TotalSeconds:F3} s: an instance acknowledged no write")));
-        await File.WriteAllLinesAsync(Path.Combine(directory, "silences.txt"), timeline.Silences.Select(silence =>
-            string.Create(CultureInfo.InvariantCulture, $"{silence.From.TotalSeconds:F3} to {silence.To.TotalSeconds:F3} s: ZooKeeper acknowledged no write")));
+        await File.WriteAllLinesAsync(
+            Path.Combine(directory, "faults.txt"),
+            timeline.Faults.Select(fault =>
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{fault.Began.TotalSeconds:F3} to {fault.Ended.TotalSeconds:F3} s: {fault.Kind}{(fault.Alone ? ", alone" : "")}"
+                )
+            )
+        );
+        await File.WriteAllLinesAsync(
+            Path.Combine(directory, "stalls.txt"),
+            timeline.Stalls.Select(stall =>
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{stall.From.TotalSeconds:F3} to {stall.To.TotalSeconds:F3} s: an instance acknowledged no write"
+                )
+            )
+        );
+        await File.WriteAllLinesAsync(
+            Path.Combine(directory, "silences.txt"),
+            timeline.Silences.Select(silence =>
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{silence.From.TotalSeconds:F3} to {silence.To.TotalSeconds:F3} s: ZooKeeper acknowledged no write"
+                )
+            )
+        );
         foreach (ZooKeeperServer server in cluster.Ensemble?.Servers ?? [])
         {
             await File.WriteAllLinesAsync(Path.Combine(directory, $"zookeeper-{server.Port}.log"), server.Log);

@@ -40,7 +40,10 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
             Seed = Seeds.Draw(output.WriteLine, minutes is null ? ShortSeed : null),
             Operations = Number("LOCKSERVICE_FAULT_OPERATIONS") is { } operations ? (long)operations : long.MaxValue,
             IsEmbedded = isEmbedded,
-            Nemeses = isEmbedded ? NemesisSet.Embedded() : minutes is null ? NemesisSet.Short() : NemesisSet.Long(),
+            Nemeses =
+                isEmbedded ? NemesisSet.Embedded()
+                : minutes is null ? NemesisSet.Short()
+                : NemesisSet.Long(),
         };
         options = minutes is null ? options : options with { WarmUp = s_warmUp, Calm = s_calm };
 
@@ -82,5 +85,7 @@ public sealed class FaultSuiteTests(ITestOutputHelper output)
     }
 
     private static double? Number(string variable) =>
-        double.TryParse(Environment.GetEnvironmentVariable(variable), NumberStyles.Float, CultureInfo.InvariantCulture, out double number) ? number : null;
+        double.TryParse(Environment.GetEnvironmentVariable(variable), NumberStyles.Float, CultureInfo.InvariantCulture, out double number)
+            ? number
+            : null;
 }

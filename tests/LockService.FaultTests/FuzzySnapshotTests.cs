@@ -19,17 +19,21 @@ public sealed class FuzzySnapshotTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions
-        {
-            // The name of a snapshot tells with which transaction it began.
-            SystemProperties = new Dictionary<string, string> { ["zookeeper.serializeLastProcessedZxid.enabled"] = "false" },
-        });
-        _client = new ZooKeeperClient(new ZooKeeperOptions
-        {
-            Servers = ConnectString.Parse(_server.ConnectString), SessionTimeout = TimeSpan.FromMinutes(1),
-        });
+        _server = await ZooKeeperServer.StartNewAsync(
+            new ZooKeeperServerOptions
+            {
+                // The name of a snapshot tells with which transaction it began.
+                SystemProperties = new Dictionary<string, string> { ["zookeeper.serializeLastProcessedZxid.enabled"] = "false" },
+            }
+        );
+        _client = new ZooKeeperClient(
+            new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString), SessionTimeout = TimeSpan.FromMinutes(1) }
+        );
         _service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly, _server.ConnectString, "--LockService:SessionTimeoutMs=60000");
+            ServiceProcess.BuiltAssembly,
+            _server.ConnectString,
+            "--LockService:SessionTimeoutMs=60000"
+        );
         await _service.ReadyAsync();
     }
 
@@ -58,7 +62,10 @@ public sealed class FuzzySnapshotTests : IAsyncLifetime
         await WaitersAsync("handed", 1);
         await ReleaseAsync("handed", first);
         await second;
-        await PostAsync("/v1/multilocks/acquire", new { locks = new[] { new { name = "both-a" }, new { name = "both-b" } }, ttlMs = 600_000 });
+        await PostAsync(
+            "/v1/multilocks/acquire",
+            new { locks = new[] { new { name = "both-a" }, new { name = "both-b" } }, ttlMs = 600_000 }
+        );
         await AcquireAsync("joined", mode: "shared");
         await AcquireAsync("joined", mode: "shared");
 
@@ -66,7 +73,10 @@ public sealed class FuzzySnapshotTests : IAsyncLifetime
 
         foreach (string name in locks)
         {
-            using HttpResponseMessage refused = await _service.Http.PostAsJsonAsync(new Uri($"/v1/locks/{name}/acquire", UriKind.Relative), new { ttlMs = 600_000 });
+            using HttpResponseMessage refused = await _service.Http.PostAsJsonAsync(
+                new Uri($"/v1/locks/{name}/acquire", UriKind.Relative),
+                new { ttlMs = 600_000 }
+            );
             Assert.True(refused.StatusCode == HttpStatusCode.Conflict, $"{name} is granted although somebody holds it.");
             Assert.Equal(name == "joined" ? 2 : 1, (await StateAsync(name)).GetProperty("holders").GetArrayLength());
         }
@@ -96,7 +106,10 @@ public sealed class FuzzySnapshotTests : IAsyncLifetime
         Assert.Equal(TokenOf(holder), TokenOf((await StateAsync("busy")).GetProperty("holders").EnumerateArray().Single()));
         foreach (JsonElement lease in former)
         {
-            using HttpResponseMessage refused = await _service.Http.PostAsJsonAsync(new Uri("/v1/locks/busy/renew", UriKind.Relative), new { leaseId = IdOf(lease) });
+            using HttpResponseMessage refused = await _service.Http.PostAsJsonAsync(
+                new Uri("/v1/locks/busy/renew", UriKind.Relative),
+                new { leaseId = IdOf(lease) }
+            );
             Assert.Equal(HttpStatusCode.Gone, refused.StatusCode);
         }
 
@@ -129,10 +142,11 @@ public sealed class FuzzySnapshotTests : IAsyncLifetime
 
     private static string? IdOf(JsonElement lease) => lease.GetProperty("leaseId").GetString();
 
-    private Task WaitersAsync(string name, int count) => Eventually.TrueAsync(
-        $"{count} wait", async () => (await StateAsync(name)).GetProperty("waiters").GetArrayLength() == count);
+    private Task WaitersAsync(string name, int count) =>
+        Eventually.TrueAsync($"{count} wait", async () => (await StateAsync(name)).GetProperty("waiters").GetArrayLength() == count);
 
-    private Task<JsonElement> StateAsync(string name) => _service.Http.GetFromJsonAsync<JsonElement>(new Uri($"/v1/locks/{name}", UriKind.Relative));
+    private Task<JsonElement> StateAsync(string name) =>
+        _service.Http.GetFromJsonAsync<JsonElement>(new Uri($"/v1/locks/{name}", UriKind.Relative));
 
     private async Task RestartAsync(CreatedNode begun)
     {
@@ -145,7 +159,15 @@ public sealed class FuzzySnapshotTests : IAsyncLifetime
     }
 
     private Task<JsonElement> AcquireAsync(string name, int waitMs = 0, string mode = "exclusive") =>
-        PostAsync($"/v1/locks/{name}/acquire", new { ttlMs = 600_000, waitMs, mode });
+        PostAsync(
+            $"/v1/locks/{name}/acquire",
+            new
+            {
+                ttlMs = 600_000,
+                waitMs,
+                mode,
+            }
+        );
 
     private Task<JsonElement> ReleaseAsync(string name, JsonElement lease) =>
         PostAsync($"/v1/locks/{name}/release", new { leaseId = IdOf(lease) });

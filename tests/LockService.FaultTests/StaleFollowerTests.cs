@@ -42,7 +42,9 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
 
         // Only the one link is left to each of them.
         await Eventually.TrueAsync("both are connected", () =>
-            Ahead.ToZooKeeper[probe.Cluster.NumberOf(leader)].Greetings.Count > 0 && Behind.ToZooKeeper[probe.Cluster.NumberOf(late)].Greetings.Count > 0);
+            Ahead.ToZooKeeper[probe.Cluster.NumberOf(leader)].Greetings.Count > 0
+            && Behind.ToZooKeeper[probe.Cluster.NumberOf(late)].Greetings.Count > 0
+        );
         await Eventually.TrueAsync("both are ready", async () => await probe.CountAsync("/readyz", HttpStatusCode.OK) == FaultCluster.Size);
     }
 
@@ -67,11 +69,14 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
                 NodeData? node = await _lateClient.GetDataAsync("/lockservice/counters/hits");
                 Assert.Equal("1", Encoding.ASCII.GetString(node!.Data.Span));
             },
-            () => GetAsync(Behind, "/v1/counters/hits"));
+            () => GetAsync(Behind, "/v1/counters/hits")
+        );
         Assert.Equal(2, counter.GetProperty("value").GetInt64());
 
         JsonElement page = await BehindAsync(
-            () => PostAsync(Ahead, "/v1/counters/hits/increment", new { }), () => GetAsync(Behind, "/v1/counters?prefix=hits"));
+            () => PostAsync(Ahead, "/v1/counters/hits/increment", new { }),
+            () => GetAsync(Behind, "/v1/counters?prefix=hits")
+        );
         Assert.Equal(3, page.GetProperty("items").EnumerateArray().Single().GetProperty("value").GetInt64());
     }
 
@@ -80,17 +85,22 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
     {
         JsonElement lease = default;
         JsonElement state = await BehindAsync(
-            async () => lease = await PostAsync(Ahead, "/v1/locks/report/acquire", new { ttlMs = 60_000 }), () => GetAsync(Behind, "/v1/locks/report"));
+            async () => lease = await PostAsync(Ahead, "/v1/locks/report/acquire", new { ttlMs = 60_000 }),
+            () => GetAsync(Behind, "/v1/locks/report")
+        );
         Assert.True(state.GetProperty("held").GetBoolean());
 
         // Who is refused must not be refused for a holder who had left before he asked.
         JsonElement next = await BehindAsync(
-            () => ReleaseAsync(lease), () => PostAsync(Behind, "/v1/locks/report/acquire", new { ttlMs = 60_000 }));
+            () => ReleaseAsync(lease),
+            () => PostAsync(Behind, "/v1/locks/report/acquire", new { ttlMs = 60_000 })
+        );
         Assert.True(next.GetProperty("fencingToken").GetInt64() > lease.GetProperty("fencingToken").GetInt64());
 
         JsonElement verified = await BehindAsync(
             () => ReleaseAsync(next),
-            () => PostAsync(Behind, "/v1/locks/report/verify", new { fencingToken = next.GetProperty("fencingToken").GetInt64() }));
+            () => PostAsync(Behind, "/v1/locks/report/verify", new { fencingToken = next.GetProperty("fencingToken").GetInt64() })
+        );
         Assert.False(verified.GetProperty("valid").GetBoolean());
 
         Task<JsonElement> ReleaseAsync(JsonElement held) =>
@@ -101,12 +111,16 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
     public async Task A_message_that_was_enqueued_or_acknowledged_elsewhere_is_found_or_gone()
     {
         JsonElement queue = await BehindAsync(
-            () => PostAsync(Ahead, "/v1/queues/mail/enqueue", new { body = 1 }), () => GetAsync(Behind, "/v1/queues/mail"));
+            () => PostAsync(Ahead, "/v1/queues/mail/enqueue", new { body = 1 }),
+            () => GetAsync(Behind, "/v1/queues/mail")
+        );
         Assert.Equal(1, queue.GetProperty("ready").GetInt64());
 
         string? lease = Message(await DequeueAsync(), 1).GetProperty("leaseId").GetString();
         queue = await BehindAsync(
-            () => PostAsync(Ahead, "/v1/queues/mail/ack", new { leaseIds = new[] { lease } }), () => GetAsync(Behind, "/v1/queues/mail"));
+            () => PostAsync(Ahead, "/v1/queues/mail/ack", new { leaseIds = new[] { lease } }),
+            () => GetAsync(Behind, "/v1/queues/mail")
+        );
         Assert.Equal(0, queue.GetProperty("leased").GetInt64());
 
         // Nobody is told that there is nothing when there is something.

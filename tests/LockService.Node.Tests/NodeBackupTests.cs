@@ -33,7 +33,9 @@ public sealed class NodeBackupTests : IDisposable
         node.Dispose();
 
         MovedData up = NodeBackup.RestoreEnsemble(BackUp(Data).Path, Copy);
-        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions { Snapshots = Path.Combine(Copy, "version-2") });
+        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(
+            new ZooKeeperServerOptions { Snapshots = Path.Combine(Copy, "version-2") }
+        );
         await using ZooKeeperClient onServer = Open(server.Port);
         SortedDictionary<string, string> moved = await TreeContent.ReadAsync(onServer);
         Stat next = (await onServer.CreateAsync("/next")).Stat!.Value;
@@ -76,7 +78,8 @@ public sealed class NodeBackupTests : IDisposable
         // Until its session has timed out: its client may still count on it.
         Assert.NotNull(await later.ExistsAsync("/ephemeral"));
         await Eventually.TrueAsync("the ephemeral node and the one with a time to live are gone", async () =>
-            await later.ExistsAsync("/ephemeral") is null && await later.ExistsAsync("/ttl") is null);
+            await later.ExistsAsync("/ephemeral") is null && await later.ExistsAsync("/ttl") is null
+        );
         Assert.NotNull(await later.ExistsAsync("/container"));
         await later.DeleteAsync("/container/child");
         await Eventually.TrueAsync("the container is gone", async () => await later.ExistsAsync("/container") is null);
@@ -87,7 +90,9 @@ public sealed class NodeBackupTests : IDisposable
     public async Task Ephemeral_nodes_of_clients_within_the_process_end_with_it()
     {
         ZooKeeperNode node = Start(Data);
-        await using var inside = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse("127.0.0.1"), InProcess = node.Connect });
+        await using var inside = new ZooKeeperClient(
+            new ZooKeeperOptions { Servers = ConnectString.Parse("127.0.0.1"), InProcess = node.Connect }
+        );
         await inside.CreateAsync("/waiter", mode: CreateMode.Ephemeral);
         await inside.CreateAsync("/holder");
         node.Dispose();
@@ -115,7 +120,8 @@ public sealed class NodeBackupTests : IDisposable
 
         // At its start the server wrote a snapshot of all that it had. Here that gets the name of one that was begun long before.
         string[] files = Directory.GetFiles(Path.Combine(server.DataDirectory, "version-2"));
-        string newest = files.Where(file => Path.GetFileName(file).StartsWith("snapshot.", StringComparison.Ordinal))
+        string newest = files
+            .Where(file => Path.GetFileName(file).StartsWith("snapshot.", StringComparison.Ordinal))
             .MaxBy(file => Convert.ToInt64(Path.GetExtension(file)[1..], 16))!;
         string version = Directory.CreateDirectory(Path.Combine(Copy, "version-2")).FullName;
         string early = Path.Combine(version, $"snapshot.{begun:x}");
@@ -141,14 +147,17 @@ public sealed class NodeBackupTests : IDisposable
     {
         await using ZooKeeperServer old = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions { TickTimeMs = 3000 });
         using var proxy = new ZooKeeperProxy(old.Port);
-        await using var holder = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString), SessionTimeout = TimeSpan.FromSeconds(60) });
+        await using var holder = new ZooKeeperClient(
+            new ZooKeeperOptions { Servers = ConnectString.Parse(proxy.ConnectString), SessionTimeout = TimeSpan.FromSeconds(60) }
+        );
         await holder.CreateAsync("/released", mode: CreateMode.Ephemeral);
         NodeBackup.RestoreEnsemble(BackUp(old.DataDirectory).Path, Copy);
         await holder.DeleteAsync("/released");
         await holder.CreateAsync("/held", mode: CreateMode.Ephemeral);
 
         await using ZooKeeperServer restored = await ZooKeeperServer.StartNewAsync(
-            new ZooKeeperServerOptions { TickTimeMs = 3000, Snapshots = Path.Combine(Copy, "version-2") });
+            new ZooKeeperServerOptions { TickTimeMs = 3000, Snapshots = Path.Combine(Copy, "version-2") }
+        );
         proxy.Retarget(restored.Port);
         await proxy.CutAsync(holder);
 
@@ -280,14 +289,19 @@ public sealed class NodeBackupTests : IDisposable
             for (; written < before + 60; written++)
             {
                 Array.Fill(data, (byte)(1 + (written / Pairs)));
-                await client.CommitAsync(new Transaction().SetData($"/{written % Pairs}", data, -1).SetData($"/{Pairs + (written % Pairs)}", data, -1));
+                await client.CommitAsync(
+                    new Transaction().SetData($"/{written % Pairs}", data, -1).SetData($"/{Pairs + (written % Pairs)}", data, -1)
+                );
             }
 
             ServerState state = BackupFile.Restore((await backup).Path);
             TreeNode[] nodes = [.. Enumerable.Range(0, 2 * Pairs).Select(i => state.Tree.Find($"/{i}")!)];
             int moment = nodes.Take(Pairs).Sum(one => one.Version);
             Assert.InRange(moment, before, written);
-            Assert.Equal(Enumerable.Range(0, 2 * Pairs).Select(i => (moment + Pairs - 1 - (i % Pairs)) / Pairs), nodes.Select(one => one.Version));
+            Assert.Equal(
+                Enumerable.Range(0, 2 * Pairs).Select(i => (moment + Pairs - 1 - (i % Pairs)) / Pairs),
+                nodes.Select(one => one.Version)
+            );
             Assert.All(nodes, one => Assert.False(one.Data.AsSpan().ContainsAnyExcept((byte)one.Version)));
         }
     }
@@ -301,11 +315,11 @@ public sealed class NodeBackupTests : IDisposable
         using var written = new ManualResetEventSlim();
         Directory.CreateDirectory(Copy);
         Task copying = Task.Run(() => LiveCopy.Make($"{Data}/map.db", $"{Copy}/map.db", (from, to) =>
-        {
-            File.Copy(from, to, overwrite: true);
-            copied.TrySetResult();
-            written.Wait();
-        }));
+            {
+                File.Copy(from, to, overwrite: true);
+                copied.TrySetResult();
+                written.Wait();
+            }));
 
         await Eventually.CompletesAsync("the file is copied, and its log is not", copied.Task);
         for (int i = 0; i < 20; i++)
@@ -331,15 +345,27 @@ public sealed class NodeBackupTests : IDisposable
 
     private static string Refusal(Action move) => Assert.Throws<InvalidDataException>(move).Message;
 
-    private static ZooKeeperNode Start(string directory) => new(
-        new NodeOptions { Directory = directory, Port = 0, SweepInterval = TimeSpan.FromMilliseconds(100) }, TimeProvider.System, NullLogger<ZooKeeperNode>.Instance);
+    private static ZooKeeperNode Start(string directory) =>
+        new(
+            new NodeOptions
+            {
+                Directory = directory,
+                Port = 0,
+                SweepInterval = TimeSpan.FromMilliseconds(100),
+            },
+            TimeProvider.System,
+            NullLogger<ZooKeeperNode>.Instance
+        );
 
-    private static ZooKeeperClient Open(int port, int sessionSeconds = 60) => new(new ZooKeeperOptions
-    {
-        Servers = ConnectString.Parse($"127.0.0.1:{port}"),
-        SessionTimeout = TimeSpan.FromSeconds(sessionSeconds),
-        Credentials = new CredentialOptions { Digest = [s_ann], AllowPasswordsWithoutTls = true },
-    });
+    private static ZooKeeperClient Open(int port, int sessionSeconds = 60) =>
+        new(
+            new ZooKeeperOptions
+            {
+                Servers = ConnectString.Parse($"127.0.0.1:{port}"),
+                SessionTimeout = TimeSpan.FromSeconds(sessionSeconds),
+                Credentials = new CredentialOptions { Digest = [s_ann], AllowPasswordsWithoutTls = true },
+            }
+        );
 
     /// <summary>Makes nodes of every kind, with different counts of everything that is counted.</summary>
     private static async Task FillAsync(ZooKeeperClient client, string root)
@@ -352,16 +378,26 @@ public sealed class NodeBackupTests : IDisposable
         }
 
         await client.DeleteAsync($"{root}/n-0000000001");
-        await client.SetAclAsync($"{root}/n-0000000002", [new Acl(Permissions.All, "digest", s_ann.DigestId), new Acl(Permissions.Read, "ip", "127.0.0.1")], 0);
+        await client.SetAclAsync(
+            $"{root}/n-0000000002",
+            [new Acl(Permissions.All, "digest", s_ann.DigestId), new Acl(Permissions.Read, "ip", "127.0.0.1")],
+            0
+        );
         await client.SetAclAsync($"{root}/n-0000000002", [new Acl(Permissions.All, "digest", s_ann.DigestId)], 1);
         await client.CreateAsync($"{root}/n-0000000002/é", "x"u8.ToArray(), acl: [new Acl(Permissions.All, "digest", s_ann.DigestId)]);
         await client.CreateAsync($"{root}/container", mode: CreateMode.Container);
         await client.CreateAsync($"{root}/container/child");
         await client.CreateAsync($"{root}/ttl", mode: CreateMode.PersistentWithTtl, ttl: TimeSpan.FromHours(1));
         await client.CreateAsync($"{root}/ephemeral", mode: CreateMode.Ephemeral);
-        await client.CommitAsync(new Transaction()
-            .Check(root, 0).Create($"{root}/twice", default, CreateMode.Persistent).Delete($"{root}/twice").Create($"{root}/twice", default, CreateMode.Container)
-            .Create($"{root}/twice/t", default, CreateMode.PersistentWithTtl, ttl: TimeSpan.FromHours(1)).SetData(root, default, 0));
+        await client.CommitAsync(
+            new Transaction()
+                .Check(root, 0)
+                .Create($"{root}/twice", default, CreateMode.Persistent)
+                .Delete($"{root}/twice")
+                .Create($"{root}/twice", default, CreateMode.Container)
+                .Create($"{root}/twice/t", default, CreateMode.PersistentWithTtl, ttl: TimeSpan.FromHours(1))
+                .SetData(root, default, 0)
+        );
         await client.CommitAsync(new Transaction().Create($"{root}/never", default, CreateMode.Persistent).Check(root, 99));
     }
 
@@ -372,14 +408,19 @@ public sealed class NodeBackupTests : IDisposable
         {
             string top = $"/{"abc"[random.Next(3)]}";
             string path = random.Next(3) == 0 ? top : $"{top}/{"xyz"[random.Next(3)]}";
-            CreateMode mode = random.Next(4) == 0 ? CreateMode.Ephemeral : random.Next(3) == 0 ? CreateMode.PersistentSequential : CreateMode.Persistent;
+            CreateMode mode =
+                random.Next(4) == 0 ? CreateMode.Ephemeral
+                : random.Next(3) == 0 ? CreateMode.PersistentSequential
+                : CreateMode.Persistent;
             Task change = random.Next(6) switch
             {
                 0 or 1 => client.CreateAsync(path, new byte[random.Next(9)], mode),
                 2 => client.DeleteAsync(path),
                 3 => client.SetDataAsync(path, new byte[random.Next(9)], -1),
                 4 => client.SetAclAsync(path, random.Next(2) == 0 ? Acl.Open : [new Acl(Permissions.All, "digest", s_ann.DigestId)], -1),
-                _ => client.CommitAsync(new Transaction().Create(path, default, CreateMode.Persistent).Delete(path).Create(path, default, CreateMode.Persistent)),
+                _ => client.CommitAsync(
+                    new Transaction().Create(path, default, CreateMode.Persistent).Delete(path).Create(path, default, CreateMode.Persistent)
+                ),
             };
             try
             {

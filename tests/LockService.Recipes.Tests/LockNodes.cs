@@ -24,8 +24,8 @@ internal static class LockNodes
         Eventually.TrueAsync($"'{name}' has {contenders} contenders", async () => (await client.ContendersAsync(name)).Count == contenders);
 
     /// <summary>Waits until a lock has a lock delay.</summary>
-    internal static Task IsClosedAsync(this ZooKeeperClient client, string name) => Eventually.TrueAsync(
-        $"'{name}' is closed", async () => (await client.QueueAsync(name)).Holders.Any(one => one.IsDelay));
+    internal static Task IsClosedAsync(this ZooKeeperClient client, string name) =>
+        Eventually.TrueAsync($"'{name}' is closed", async () => (await client.QueueAsync(name)).Holders.Any(one => one.IsDelay));
 
     /// <summary>The node of a lock's only lease, which must be one that outlives its instance.</summary>
     internal static async Task<Stat> HolderAsync(this ZooKeeperClient client, string lockName)

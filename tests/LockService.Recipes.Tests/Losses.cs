@@ -32,10 +32,14 @@ internal static class Losses
     /// time, since each of them mostly waits for a new connection.
     /// </summary>
     /// <param name="test">Is given the loss, and how often a marker is changed.</param>
-    internal static Task OfEveryKindAsync(Func<Loss, int, Task> test) => Task.WhenAll(
-        from loss in Enum.GetValues<Loss>()
-        from markerVersions in (int[])[1, LaneMarker.MaxVersion]
-        select NamedAsync($"{loss} lost, {(markerVersions == 1 ? "the marker rotates" : "the marker stays")}", () => test(loss, markerVersions)));
+    internal static Task OfEveryKindAsync(Func<Loss, int, Task> test) =>
+        Task.WhenAll(
+            from loss in Enum.GetValues<Loss>()
+            from markerVersions in (int[])[1, LaneMarker.MaxVersion]
+            select NamedAsync($"{loss} lost, {(markerVersions == 1 ? "the marker rotates" : "the marker stays")}", () =>
+                test(loss, markerVersions)
+            )
+        );
 
     /// <summary>Runs a test of every change, of what was applied and of what was not, on sessions that go on with another server of an ensemble.</summary>
     /// <param name="test">Is given an instance, the change, the loss, and what sets the loss up.</param>
@@ -45,23 +49,25 @@ internal static class Losses
         await using ZooKeeperEnsemble ensemble = await ZooKeeperEnsemble.StartNewAsync();
         await using var root = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(ensemble.ConnectString) });
         (TChange Change, Loss Loss)[] all =
-            [.. from change in Enum.GetValues<TChange>() from loss in (Loss[])[Loss.Reply, Loss.Request] select (change, loss)];
+        [
+            .. from change in Enum.GetValues<TChange>() from loss in (Loss[])[Loss.Reply, Loss.Request] select (change, loss),
+        ];
         await Task.WhenAll(all.Select((one, turn) => NamedAsync($"{one.Change}, {one.Loss} lost", async () =>
-        {
-            await root.CreateAsync($"/test-{turn}");
-            await using TestInstance instance = await TestInstance.StartAsync(ensemble.Servers[turn % 3], $"/test-{turn}");
-            await test(instance, one.Change, one.Loss, () =>
-            {
-                Func<Task?, Task> lose = Arrange(instance, one.Loss);
-                instance.Proxy.Refuse();
-                return async call =>
-                {
-                    await lose(call);
-                    instance.Proxy.Retarget(ensemble.Servers[(turn + 1) % 3].Port);
-                    instance.Proxy.Admit();
-                };
-            });
-        })));
+                    {
+                        await root.CreateAsync($"/test-{turn}");
+                        await using TestInstance instance = await TestInstance.StartAsync(ensemble.Servers[turn % 3], $"/test-{turn}");
+                        await test(instance, one.Change, one.Loss, () =>
+                        {
+                            Func<Task?, Task> lose = Arrange(instance, one.Loss);
+                            instance.Proxy.Refuse();
+                            return async call =>
+                            {
+                                await lose(call);
+                                instance.Proxy.Retarget(ensemble.Servers[(turn + 1) % 3].Port);
+                                instance.Proxy.Admit();
+                            };
+                        });
+                    })));
     }
 
     /// <summary>A failure says under which circumstances.</summary>

@@ -7,7 +7,11 @@ namespace LockService.Recipes.Tests;
 internal static class Outages
 {
     /// <summary>Runs a test once for each moment of a call. It is given a name of its own, and what makes the call and tells how that failed.</summary>
-    internal static async Task AtEveryMomentAsync(VirtualSite site, VirtualNetwork network, Func<string, Func<Func<Task>, Task<Exception?>>, Task> test)
+    internal static async Task AtEveryMomentAsync(
+        VirtualSite site,
+        VirtualNetwork network,
+        Func<string, Func<Func<Task>, Task<Exception?>>, Task> test
+    )
     {
         // Timers know whole milliseconds.
         network.Latency = TimeSpan.FromMilliseconds(2);

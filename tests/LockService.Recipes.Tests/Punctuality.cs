@@ -13,5 +13,6 @@ internal static class Punctuality
     /// <param name="site">Where it happened.</param>
     /// <param name="since">When it began.</param>
     /// <param name="time">How long it had to take.</param>
-    internal static void AssertTook(this VirtualSite site, TimeSpan since, TimeSpan time) => Assert.InRange(site.Now - since, time, time + s_notice);
+    internal static void AssertTook(this VirtualSite site, TimeSpan since, TimeSpan time) =>
+        Assert.InRange(site.Now - since, time, time + s_notice);
 }

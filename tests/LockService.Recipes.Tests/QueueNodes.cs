@@ -8,9 +8,10 @@ namespace LockService.Recipes.Tests;
 internal sealed class QueueNodes(ZooKeeperClient client, string queue)
 {
     /// <summary>The queue's nodes; null if there is no such queue.</summary>
-    internal async Task<QueueTree?> TreeAsync() => await client.GetDataAsync($"/lockservice/queues/{queue}") is { } pointer
-        ? new QueueTree("/lockservice", queue, Encoding.ASCII.GetString(pointer.Data.Span))
-        : null;
+    internal async Task<QueueTree?> TreeAsync() =>
+        await client.GetDataAsync($"/lockservice/queues/{queue}") is { } pointer
+            ? new QueueTree("/lockservice", queue, Encoding.ASCII.GetString(pointer.Data.Span))
+            : null;
 
     /// <summary>The paths of all nodes of a kind, in no particular order; none if there is no such queue.</summary>
     internal async Task<IReadOnlyList<string>> PathsAsync(Shelf shelf)

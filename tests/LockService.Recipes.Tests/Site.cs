@@ -88,7 +88,8 @@ internal sealed class SiteInstance(ZooKeeperProxy proxy)
             SweepInterval = TimeSpan.FromSeconds(1),
         },
         TimeProvider.System,
-        NullLoggerFactory.Instance);
+        NullLoggerFactory.Instance
+    );
 
     internal ZooKeeperProxy Proxy => proxy;
 
@@ -97,9 +98,7 @@ internal sealed class SiteInstance(ZooKeeperProxy proxy)
     internal async Task<T> CallAsync<T>(Func<Queues, Task<T>> call)
     {
         Task<T> answer = call(_instance.Queues);
-        return await Task.WhenAny(answer, _death.Task) == answer
-            ? await answer
-            : throw new EffectUnknownException("The instance is dead.");
+        return await Task.WhenAny(answer, _death.Task) == answer ? await answer : throw new EffectUnknownException("The instance is dead.");
     }
 
     /// <summary>From now on nothing leaves it.</summary>

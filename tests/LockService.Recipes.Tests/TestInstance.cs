@@ -102,12 +102,19 @@ internal sealed class TestInstance : IAsyncDisposable
     /// <param name="storeDeadline">Default: 20 s, far more than a test needs.</param>
     /// <param name="markerVersions">How often a lane's marker is changed before the next one; default: never in a test's time.</param>
     internal static async Task<TestInstance> StartAsync(
-        ZooKeeperFixture fixture, string? chroot = null, TimeSpan? storeDeadline = null, int markerVersions = LaneMarker.MaxVersion) =>
-        await StartAsync(fixture.Server, chroot ?? await fixture.NewRootAsync(), storeDeadline, markerVersions);
+        ZooKeeperFixture fixture,
+        string? chroot = null,
+        TimeSpan? storeDeadline = null,
+        int markerVersions = LaneMarker.MaxVersion
+    ) => await StartAsync(fixture.Server, chroot ?? await fixture.NewRootAsync(), storeDeadline, markerVersions);
 
     /// <summary>The same on a server that the test has for itself.</summary>
     internal static async Task<TestInstance> StartAsync(
-        TestServer server, string chroot, TimeSpan? storeDeadline = null, int markerVersions = LaneMarker.MaxVersion)
+        TestServer server,
+        string chroot,
+        TimeSpan? storeDeadline = null,
+        int markerVersions = LaneMarker.MaxVersion
+    )
     {
         var instance = new TestInstance(server, chroot, storeDeadline, markerVersions);
         await Eventually.CompletesAsync("the instance is connected", instance.Sessions.ConnectedAsync(CancellationToken.None));
@@ -138,17 +145,17 @@ internal sealed class TestInstance : IAsyncDisposable
 
     /// <summary>Waits until <see cref="Direct"/> has noticed that the server was started again: what it asks before that gets no answer.</summary>
     internal Task DirectIsBackAsync() => Eventually.TrueAsync("the observer is connected again", async () =>
-    {
-        try
         {
-            await Direct.ExistsAsync("/");
-            return true;
-        }
-        catch (OutcomeUnknownException)
-        {
-            return false;
-        }
-    });
+            try
+            {
+                await Direct.ExistsAsync("/");
+                return true;
+            }
+            catch (OutcomeUnknownException)
+            {
+                return false;
+            }
+        });
 
     /// <summary>The data of a node as text; null if there is no such node.</summary>
     internal async Task<string?> TextAsync(string path) =>
@@ -170,8 +177,6 @@ internal sealed class TestInstance : IAsyncDisposable
 
         public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
-        public void Dispose()
-        {
-        }
+        public void Dispose() { }
     }
 }

@@ -27,10 +27,16 @@ public sealed class UnobservedFailureTests
     [MemberData(nameof(Plays))]
     public async Task No_failure_stays_unobserved_when(string play)
     {
-        using Process process = Process.Start(new ProcessStartInfo("dotnet", [GetType().Assembly.Location, play]) { RedirectStandardError = true })!;
+        using Process process = Process.Start(
+            new ProcessStartInfo("dotnet", [GetType().Assembly.Location, play]) { RedirectStandardError = true }
+        )!;
         try
         {
-            string errors = await Eventually.CompletesAsync("the process ends", process.StandardError.ReadToEndAsync(), TimeSpan.FromMinutes(3));
+            string errors = await Eventually.CompletesAsync(
+                "the process ends",
+                process.StandardError.ReadToEndAsync(),
+                TimeSpan.FromMinutes(3)
+            );
             await process.WaitForExitAsync();
             Assert.True(errors.Length == 0 && process.ExitCode == 0, $"Exit code {process.ExitCode}: {errors}");
         }
@@ -60,9 +66,9 @@ public sealed class UnobservedFailureTests
         using var proxy = new ZooKeeperProxy(zooKeeper.Server.Port);
         Coordination instance = instances.Start(proxy.ConnectString);
         // Its registration is over: the next request of a kind is the recipe's.
-        await Eventually.TrueAsync(
-            "the instance is registered",
-            async () => await instances.Observer.ExistsAsync($"/lockservice/instances/{instance.InstanceId}") is not null);
+        await Eventually.TrueAsync("the instance is registered", async () =>
+            await instances.Observer.ExistsAsync($"/lockservice/instances/{instance.InstanceId}") is not null
+        );
         Locks other = instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("report", s_try, default));
 
@@ -89,9 +95,15 @@ public sealed class UnobservedFailureTests
         {
             await one.Queues.EnqueueAsync("q", QueueTests.Bodies(1), default);
             await two.Queues.EnqueueAsync("q", QueueTests.Bodies(2), default);
-            for (int left = 2; left > 0;)
+            for (int left = 2; left > 0; )
             {
-                IReadOnlyList<LeasedMessage> messages = await one.Queues.DequeueAsync("q", 2, TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(30), default);
+                IReadOnlyList<LeasedMessage> messages = await one.Queues.DequeueAsync(
+                    "q",
+                    2,
+                    TimeSpan.FromMinutes(1),
+                    TimeSpan.FromSeconds(30),
+                    default
+                );
                 left -= messages.Count;
                 together += messages.Count == 2 ? 1 : 0;
             }
@@ -112,13 +124,21 @@ public sealed class UnobservedFailureTests
         await FailsAsync(instance.Locks.GetLeaseAsync(held.LeaseId, left));
         var version = new StoredVersion(1, ConfigBodies.NewName(), 0, "text/plain", default, "me", null, null);
         await FailsAsync(new ConfigBodies(instance.Services).ReadAsync(version, left));
-        var request = new LeaseRequest(instance.Held, LeaseKind.Lock, [instance.Held.Of(LeaseKind.Lock)["report"]], [LockMode.Exclusive], s_wait, null);
+        var request = new LeaseRequest(
+            instance.Held,
+            LeaseKind.Lock,
+            [instance.Held.Of(LeaseKind.Lock)["report"]],
+            [LockMode.Exclusive],
+            s_wait,
+            null
+        );
         Assert.Null(await instance.Held.Deadlocks.FindAsync(request, [], default));
 
         // The deadline of this call is later than all theirs.
         await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Locks.GetLeaseAsync(held.LeaseId, default));
 
         // In a process that stood still, the deadline may come before the cancellation is seen.
-        static async Task FailsAsync(Task call) => Assert.True(await Record.ExceptionAsync(() => call) is OperationCanceledException or StoreUnavailableException);
+        static async Task FailsAsync(Task call) =>
+            Assert.True(await Record.ExceptionAsync(() => call) is OperationCanceledException or StoreUnavailableException);
     }
 }

@@ -20,7 +20,9 @@ public sealed class ControlTests(ITestOutputHelper output)
     public async Task The_simulation_finds_every_guard_that_is_missing()
     {
         Assert.NotEmpty(Wanted());
-        Assert.All(Own.Select(one => one.Mutant), mutant => Assert.All(mutant.Apply(Read), change => Assert.NotEqual(Read(change.Key), change.Value)));
+        Assert.All(Own.Select(one => one.Mutant), mutant =>
+            Assert.All(mutant.Apply(Read), change => Assert.NotEqual(Read(change.Key), change.Value))
+        );
 
         var missed = new List<string>();
         using var build = new MutantBuild("src/LockService.Recipes");
@@ -48,12 +50,23 @@ public sealed class ControlTests(ITestOutputHelper output)
             }
 
             File.Copy(recipes, Path.Combine(copy.FullName, Path.GetFileName(recipes)), overwrite: true);
-            string[] arguments = ["--operations", Operations, "--first", "1", "--until", "violation", .. play is null ? (string[])[] : ["--play", play]];
+            string[] arguments =
+            [
+                "--operations",
+                Operations,
+                "--first",
+                "1",
+                "--until",
+                "violation",
+                .. play is null ? (string[])[] : ["--play", play],
+            ];
             (int exitCode, string printed) = await new Simulator(copy.FullName).RunAsync(arguments);
             string[] found = [.. printed.Split('\n').Where(line => line.StartsWith("seed ", StringComparison.Ordinal))];
             output.WriteLine($"{mutant.Name}: {(found.Length == 0 ? "nothing" : found[0])}");
             await File.AppendAllTextAsync(
-                Repository.File("artifacts/test-results/simulation-controls.txt"), $"{mutant.Name}\n{string.Join('\n', found.Take(3))}\n{printed.Split('\n')[^3]}\n");
+                Repository.File("artifacts/test-results/simulation-controls.txt"),
+                $"{mutant.Name}\n{string.Join('\n', found.Take(3))}\n{printed.Split('\n')[^3]}\n"
+            );
             return exitCode != 0 && found.Length > 0;
         }
         finally
@@ -67,8 +80,14 @@ public sealed class ControlTests(ITestOutputHelper output)
 
     private static IEnumerable<(Mutant Mutant, string? Play)> Wanted()
     {
-        string[] asked = (Environment.GetEnvironmentVariable("LOCKSERVICE_SIMULATION_CONTROLS") ?? Usual).Split(',', StringSplitOptions.RemoveEmptyEntries);
-        return Mutants.All.Select(mutant => (mutant, (string?)null)).Concat(Own).Where(one => asked.Contains("1") || asked.Contains(one.Item1.Name));
+        string[] asked = (Environment.GetEnvironmentVariable("LOCKSERVICE_SIMULATION_CONTROLS") ?? Usual).Split(
+            ',',
+            StringSplitOptions.RemoveEmptyEntries
+        );
+        return Mutants
+            .All.Select(mutant => (mutant, (string?)null))
+            .Concat(Own)
+            .Where(one => asked.Contains("1") || asked.Contains(one.Item1.Name));
     }
 
     private static string Read(string path) => File.ReadAllText(Repository.File(path));

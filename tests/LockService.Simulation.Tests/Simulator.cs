@@ -18,7 +18,9 @@ internal sealed class Simulator(string folder)
     /// <returns>The exit code, and all that it printed.</returns>
     internal async Task<(int ExitCode, string Printed)> RunAsync(params string[] arguments)
     {
-        using Process process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(folder, Assembly), .. arguments]) { RedirectStandardOutput = true })!;
+        using Process process = Process.Start(
+            new ProcessStartInfo("dotnet", [Path.Combine(folder, Assembly), .. arguments]) { RedirectStandardOutput = true }
+        )!;
         string printed = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
         return (process.ExitCode, printed);

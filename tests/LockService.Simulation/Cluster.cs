@@ -28,10 +28,24 @@ internal sealed class Cluster
     {
         Random = random;
         Chance.Repeatable = random;
-        Agenda = new Agenda(random) { Idle = SendWaiting, Lag = random.Next(3) switch { 0 => 0.5, 1 => 0.1, _ => 0 } };
+        Agenda = new Agenda(random)
+        {
+            Idle = SendWaiting,
+            Lag = random.Next(3) switch
+            {
+                0 => 0.5,
+                1 => 0.1,
+                _ => 0,
+            },
+        };
         _journal = text is null ? null : new Journal(Agenda, text);
         Outside = new Machine(Agenda, random);
-        Drift = random.Next(3) switch { 0 => 0.01, 1 => 0.001, _ => 0 };
+        Drift = random.Next(3) switch
+        {
+            0 => 0.01,
+            1 => 0.001,
+            _ => 0,
+        };
         bool forgetsSoon = random.Next(5) == 0;
         Retention = forgetsSoon ? TimeSpan.FromSeconds(40) : TimeSpan.FromMinutes(10);
         Options = new CoordinationOptions
@@ -44,12 +58,12 @@ internal sealed class Cluster
             IdempotencySweepInterval = forgetsSoon ? TimeSpan.FromSeconds(20) : TimeSpan.FromHours(1),
             MarkerVersions = random.Next(4) == 0 ? random.Next(2, 50) : 1 << 30,
         };
-        Server = new SimulatedServer(Agenda, random, new NodeOptions
-        {
-            MaxSessionTimeout = TimeSpan.FromHours(1),
-            SweepInterval = TimeSpan.FromSeconds(random.Next(1, 30)),
-        },
-        LagOfFollower())
+        Server = new SimulatedServer(
+            Agenda,
+            random,
+            new NodeOptions { MaxSessionTimeout = TimeSpan.FromHours(1), SweepInterval = TimeSpan.FromSeconds(random.Next(1, 30)) },
+            LagOfFollower()
+        )
         {
             DiskTime = () => SlowDisk + Milliseconds(0.1, 2),
         };
@@ -117,7 +131,10 @@ internal sealed class Cluster
         var machine = new Machine(Agenda, Random, 1 + (Drift * ((2 * Random.NextDouble()) - 1)));
         string name = $"instance {place}.{Started.Count}";
         var sessions = new List<SimulatedSession>();
-        CoordinationOptions options = Options with { OpenSession = session => new ZooKeeperClient(session, valid => Open(valid, machine, name, sessions)) };
+        CoordinationOptions options = Options with
+        {
+            OpenSession = session => new ZooKeeperClient(session, valid => Open(valid, machine, name, sessions)),
+        };
         ILoggerFactory logs = _journal?.LogsOf(name) ?? NullLoggerFactory.Instance;
         Instances[place] = new ServiceInstance(machine, new Coordination(options, machine.Clock, logs), sessions);
         Started.Add(Instances[place]);
@@ -149,22 +166,21 @@ internal sealed class Cluster
     private SimulatedSession Open(ZooKeeperOptions options, Machine machine, string name, List<SimulatedSession> sessions)
     {
         SimulatedSession? session = null;
-        session = new SimulatedSession(
-            options,
+        session = new SimulatedSession(options, machine, Random, arrived => new Connection(
+            Agenda,
+            Server,
             machine,
-            Random,
-            arrived => new Connection(Agenda, Server, machine, () => Distance + SlowNetwork + Milliseconds(0.05, 0.6), arrived)
-            {
-                Asked = frame => _journal?.Asked(name, frame),
-                Answering = frame =>
-                {
-                    _journal?.Answered(name, frame);
-                    Moment(session!, false);
-                },
-            })
+            () => Distance + SlowNetwork + Milliseconds(0.05, 0.6),
+            arrived
+        )
         {
-            Sent = () => Moment(session!, true),
-        };
+            Asked = frame => _journal?.Asked(name, frame),
+            Answering = frame =>
+            {
+                _journal?.Answered(name, frame);
+                Moment(session!, false);
+            },
+        }) { Sent = () => Moment(session!, true) };
         sessions.Add(session);
         _sessions.Add(session);
         return session;

@@ -69,23 +69,24 @@ internal sealed class History
         }
     }
 
-    private IPlay NewPlay(PlayKind kind) => kind switch
-    {
-        PlayKind.Locks => new LeasePlay(_cluster, LeaseKind.Single),
-        PlayKind.MultiLocks => new LeasePlay(_cluster, LeaseKind.Several),
-        PlayKind.Elections => new LeasePlay(_cluster, LeaseKind.Lead),
-        PlayKind.Semaphores => new LeasePlay(_cluster, LeaseKind.Permits),
-        PlayKind.Counters => new CounterPlay(_cluster),
-        PlayKind.Groups => new GroupPlay(_cluster),
-        PlayKind.Barriers => new BarrierPlay(_cluster),
-        PlayKind.Queues => new QueuePlay(_cluster),
-        PlayKind.Configuration => new ConfigPlay(_cluster),
-        PlayKind.RateLimits => new RateLimitPlay(_cluster),
-        PlayKind.Once => new OncePlay(_cluster),
-        PlayKind.Schedules => new SchedulePlay(_cluster),
-        PlayKind.Transfers => new TransferPlay(_cluster),
-        _ => new ResultPlay(_cluster),
-    };
+    private IPlay NewPlay(PlayKind kind) =>
+        kind switch
+        {
+            PlayKind.Locks => new LeasePlay(_cluster, LeaseKind.Single),
+            PlayKind.MultiLocks => new LeasePlay(_cluster, LeaseKind.Several),
+            PlayKind.Elections => new LeasePlay(_cluster, LeaseKind.Lead),
+            PlayKind.Semaphores => new LeasePlay(_cluster, LeaseKind.Permits),
+            PlayKind.Counters => new CounterPlay(_cluster),
+            PlayKind.Groups => new GroupPlay(_cluster),
+            PlayKind.Barriers => new BarrierPlay(_cluster),
+            PlayKind.Queues => new QueuePlay(_cluster),
+            PlayKind.Configuration => new ConfigPlay(_cluster),
+            PlayKind.RateLimits => new RateLimitPlay(_cluster),
+            PlayKind.Once => new OncePlay(_cluster),
+            PlayKind.Schedules => new SchedulePlay(_cluster),
+            PlayKind.Transfers => new TransferPlay(_cluster),
+            _ => new ResultPlay(_cluster),
+        };
 
     private async Task PlayAsync()
     {
@@ -95,11 +96,16 @@ internal sealed class History
         await Task.Delay(broken > TimeSpan.Zero ? broken : TimeSpan.Zero, _cluster.Outside.Clock).ConfigureAwait(false);
         await Task.WhenAll(_plays.Select(play => play.ConcludeAsync())).ConfigureAwait(false);
         await SettleAsync().ConfigureAwait(false);
-        await Task.WhenAll(_cluster.Started.Where(one => one is { IsEnding: false, Machine.IsAlive: true }).Select(one => one.ShutDownAsync())).ConfigureAwait(false);
+        await Task.WhenAll(
+                _cluster.Started.Where(one => one is { IsEnding: false, Machine.IsAlive: true }).Select(one => one.ShutDownAsync())
+            )
+            .ConfigureAwait(false);
 
         // The sessions of instances that were killed, perhaps while ZooKeeper was away, have to run out.
         TimeSpan limit = Time + _cluster.Options.SessionTimeout + TimeSpan.FromSeconds(2);
-        _left.AddRange((await WaitUntilGoneAsync(Ephemeral, limit).ConfigureAwait(false)).Select(path => $"All instances have ended, and left {path}"));
+        _left.AddRange(
+            (await WaitUntilGoneAsync(Ephemeral, limit).ConfigureAwait(false)).Select(path => $"All instances have ended, and left {path}")
+        );
     }
 
     /// <summary>
@@ -108,8 +114,13 @@ internal sealed class History
     /// </summary>
     private async Task SettleAsync()
     {
-        TimeSpan limit = Time + _cluster.Options.SessionTimeout + _cluster.Options.SweepInterval + (2 * s_longestLease) + TimeSpan.FromSeconds(10);
-        _left.AddRange((await WaitUntilGoneAsync(() => [.. Contenders(), .. Attendants()], limit).ConfigureAwait(false)).Select(path => $"It is still there: {path}"));
+        TimeSpan limit =
+            Time + _cluster.Options.SessionTimeout + _cluster.Options.SweepInterval + (2 * s_longestLease) + TimeSpan.FromSeconds(10);
+        _left.AddRange(
+            (await WaitUntilGoneAsync(() => [.. Contenders(), .. Attendants()], limit).ConfigureAwait(false)).Select(path =>
+                $"It is still there: {path}"
+            )
+        );
     }
 
     /// <returns>What is still there at the limit.</returns>
@@ -131,12 +142,12 @@ internal sealed class History
         return
         [
             .. from folder in (string[])["locks", "elections", "semaphores", "groups", "once"]
-               let parent = tree.Find($"{_cluster.Options.Root}/{folder}")
-               where parent is not null
-               from directory in ChildrenOf(parent)
-               from contender in ChildrenOf(directory)
-               where !contender.Path.Contains("/kept-", StringComparison.Ordinal)
-               select contender.Path,
+            let parent = tree.Find($"{_cluster.Options.Root}/{folder}")
+            where parent is not null
+            from directory in ChildrenOf(parent)
+            from contender in ChildrenOf(directory)
+            where !contender.Path.Contains("/kept-", StringComparison.Ordinal)
+            select contender.Path,
         ];
     }
 

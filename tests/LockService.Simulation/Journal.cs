@@ -12,7 +12,7 @@ namespace LockService.Simulation;
 internal sealed class Journal(Agenda agenda, TextWriter text)
 {
     internal void Write(string who, string what) =>
-        text.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{new TimeSpan(agenda.Now).TotalMilliseconds,12:F3} {who}: {what}"));
+        text.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{new TimeSpan(agenda.Now).TotalMilliseconds, 12:F3} {who}: {what}"));
 
     /// <summary>A frame that has reached the server; null at the end of the connection.</summary>
     internal void Asked(string who, byte[]? frame) => Write(who, $"-> {(frame is null ? "(closed)" : Request(frame))}");
@@ -87,7 +87,10 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
             return string.Create(CultureInfo.InvariantCulture, $"{type} {reader.ReadString()} in {zxid}");
         }
 
-        return string.Create(CultureInfo.InvariantCulture, $"{xid} {error} at {zxid}{(reader.Remaining >= 8 && error == ErrorCode.Ok ? Failure(reader) : "")}");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{xid} {error} at {zxid}{(reader.Remaining >= 8 && error == ErrorCode.Ok ? Failure(reader) : "")}"
+        );
     }
 
     /// <summary>Of a transaction that was refused: its first part with an error.</summary>
@@ -123,20 +126,21 @@ internal sealed class Journal(Agenda agenda, TextWriter text)
     {
         public ILogger CreateLogger(string categoryName) => this;
 
-        public void AddProvider(ILoggerProvider provider)
-        {
-        }
+        public void AddProvider(ILoggerProvider provider) { }
 
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            journal.Write(who, $"logs {formatter(state, exception)}");
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => journal.Write(who, $"logs {formatter(state, exception)}");
 
-        public void Dispose()
-        {
-        }
+        public void Dispose() { }
     }
 }

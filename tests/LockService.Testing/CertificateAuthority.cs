@@ -25,7 +25,9 @@ public sealed class CertificateAuthority : IDisposable
         var request = new CertificateRequest($"CN=Authority {Guid.NewGuid():N}", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
-        using X509Certificate2? issued = above is null ? null : request.Create(above._own, above._own.NotBefore, above._own.NotAfter, NewSerial());
+        using X509Certificate2? issued = above is null
+            ? null
+            : request.Create(above._own, above._own.NotBefore, above._own.NotAfter, NewSerial());
         _own = issued is null ? request.CreateSelfSigned(_now.AddDays(-2), _now.AddDays(2)) : issued.CopyWithPrivateKey(_key);
         Certificate = X509CertificateLoader.LoadCertificate(_own.RawData);
     }
@@ -82,7 +84,9 @@ public sealed class CertificateAuthority : IDisposable
         using var client = new TcpClient();
         await client.ConnectAsync(server.Host, server.Port);
         await using var secured = new SslStream(client.GetStream());
-        await secured.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = server.Host, CertificateChainPolicy = Trust() });
+        await secured.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions { TargetHost = server.Host, CertificateChainPolicy = Trust() }
+        );
         return secured.RemoteCertificate!.GetCertHashString();
     }
 

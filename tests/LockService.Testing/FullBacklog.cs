@@ -53,7 +53,8 @@ public sealed class FullBacklog : IDisposable
     {
         const string synSent = "02";
         string port = Port.ToString("X4", CultureInfo.InvariantCulture);
-        return File.ReadLines("/proc/net/tcp").Concat(File.ReadLines("/proc/net/tcp6"))
+        return File.ReadLines("/proc/net/tcp")
+            .Concat(File.ReadLines("/proc/net/tcp6"))
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Count(fields => fields[2].EndsWith($":{port}", StringComparison.Ordinal) && fields[3] == synSent);
     }

@@ -10,8 +10,7 @@ namespace LockService.Testing;
 /// </summary>
 public sealed class Kazoo : IAsyncDisposable
 {
-    private const string Script =
-        """
+    private const string Script = """
         import json, sys
         from kazoo.client import KazooClient
         from kazoo.retry import KazooRetry
@@ -30,8 +29,14 @@ public sealed class Kazoo : IAsyncDisposable
     private bool _ended;
 
     /// <summary>Starts the process.</summary>
-    public Kazoo(ConnectString servers) => _process = Process.Start(
-        new ProcessStartInfo("/usr/bin/python3", ["-c", Script, servers.ToString()]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+    public Kazoo(ConnectString servers) =>
+        _process = Process.Start(
+            new ProcessStartInfo("/usr/bin/python3", ["-c", Script, servers.ToString()])
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
 
     /// <summary>Ends the process like a crash would: the session lives on until it times out.</summary>
     public void Kill() => _process.Kill();

@@ -28,7 +28,10 @@ internal sealed class LinkConnection(Link link, Socket client)
         {
             client.NoDelay = true;
             await ConnectAsync(targetPort);
-            await Task.WhenAll(CarryAsync(client, _server, ProxyDirections.ToServer), CarryAsync(_server, client, ProxyDirections.ToClient));
+            await Task.WhenAll(
+                CarryAsync(client, _server, ProxyDirections.ToServer),
+                CarryAsync(_server, client, ProxyDirections.ToClient)
+            );
             End(reset: false);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -70,7 +73,7 @@ internal sealed class LinkConnection(Link link, Socket client)
 
     private async Task ConnectAsync(int targetPort)
     {
-        for (long begin = TimeProvider.System.GetTimestamp(); ;)
+        for (long begin = TimeProvider.System.GetTimestamp(); ; )
         {
             try
             {

@@ -16,7 +16,9 @@ public sealed class Lockctl : IAsyncDisposable
 
     /// <summary>Its file.</summary>
     public static string Path { get; } =
-        Environment.GetEnvironmentVariable("LOCKSERVICE_LOCKCTL") is { Length: > 0 } path ? path : System.IO.Path.Combine(AppContext.BaseDirectory, "lockctl");
+        Environment.GetEnvironmentVariable("LOCKSERVICE_LOCKCTL") is { Length: > 0 } path
+            ? path
+            : System.IO.Path.Combine(AppContext.BaseDirectory, "lockctl");
 
     /// <summary>What it prints, when all that it started has ended.</summary>
     public Task<string> Output { get; }
@@ -36,12 +38,19 @@ public sealed class Lockctl : IAsyncDisposable
     /// <summary>Starts it with variables of its own, such as <c>LD_PRELOAD=...</c></summary>
     public static Lockctl Start(Uri service, IEnumerable<string> environment, IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo(Path, arguments) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
+        var start = new ProcessStartInfo(Path, arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            RedirectStandardInput = true,
+        };
         ServiceProcess.HideTestVariables(start);
         start.Environment["LOCKSERVICE_URL"] = service.ToString();
         foreach (string variable in environment)
         {
-            start.Environment[variable[..variable.IndexOf('=', StringComparison.Ordinal)]] = variable[(variable.IndexOf('=', StringComparison.Ordinal) + 1)..];
+            start.Environment[variable[..variable.IndexOf('=', StringComparison.Ordinal)]] = variable[
+                (variable.IndexOf('=', StringComparison.Ordinal) + 1)..
+            ];
         }
 
         Process process = Process.Start(start)!;

@@ -90,7 +90,11 @@ internal sealed class ProxyConnection : IDisposable
             return;
         }
 
-        new Thread(() => Pump(_server, _client, ProxyDirections.ToClient, PassReply)) { IsBackground = true, Name = $"proxy-replies-{_number}" }.Start();
+        new Thread(() => Pump(_server, _client, ProxyDirections.ToClient, PassReply))
+        {
+            IsBackground = true,
+            Name = $"proxy-replies-{_number}",
+        }.Start();
         Pump(_client, _server, ProxyDirections.ToServer, PassRequest);
     }
 

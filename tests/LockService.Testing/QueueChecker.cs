@@ -47,7 +47,16 @@ public sealed class QueueChecker(TimeProvider clock)
     /// <param name="deliveryCount">What was said about how often it was delivered.</param>
     public Delivery Delivered(string body, long sentAt, TimeSpan lease, int deliveryCount)
     {
-        var delivery = new Delivery { Body = body, SentAt = sentAt, ToldAt = Now, Lease = lease, DeliveryCount = deliveryCount, HeldUntil = sentAt + Ticks(lease), PromisedUntil = sentAt + Ticks(lease) };
+        var delivery = new Delivery
+        {
+            Body = body,
+            SentAt = sentAt,
+            ToldAt = Now,
+            Lease = lease,
+            DeliveryCount = deliveryCount,
+            HeldUntil = sentAt + Ticks(lease),
+            PromisedUntil = sentAt + Ticks(lease),
+        };
         _deliveries.Enqueue(delivery);
         return delivery;
     }
@@ -92,15 +101,25 @@ public sealed class QueueChecker(TimeProvider clock)
         var violations = new List<string>();
         ILookup<string, Delivery> deliveries = _deliveries.OrderBy(delivery => delivery.ToldAt).ToLookup(delivery => delivery.Body);
         Dictionary<string, Enqueue> enqueues = _enqueues.ToDictionary(enqueue => enqueue.Body);
-        violations.AddRange(enqueues.Values.Where(enqueue => enqueue.IsCertain && !deliveries.Contains(enqueue.Body)).Select(enqueue => $"lost: {enqueue.Body}"));
-        violations.AddRange(deliveries.Where(message => !enqueues.ContainsKey(message.Key)).Select(message => $"never enqueued: {message.Key}"));
+        violations.AddRange(
+            enqueues
+                .Values.Where(enqueue => enqueue.IsCertain && !deliveries.Contains(enqueue.Body))
+                .Select(enqueue => $"lost: {enqueue.Body}")
+        );
+        violations.AddRange(
+            deliveries.Where(message => !enqueues.ContainsKey(message.Key)).Select(message => $"never enqueued: {message.Key}")
+        );
         foreach (IGrouping<string, Delivery> message in deliveries)
         {
             CheckMessage(message.Key, [.. message], violations);
         }
 
         CheckOrder(enqueues, deliveries, violations);
-        foreach (IGrouping<string, Enqueue> group in enqueues.Values.Where(enqueue => enqueue.Group is not null).GroupBy(enqueue => enqueue.Group!))
+        foreach (
+            IGrouping<string, Enqueue> group in enqueues
+                .Values.Where(enqueue => enqueue.Group is not null)
+                .GroupBy(enqueue => enqueue.Group!)
+        )
         {
             CheckGroup(group, deliveries, violations);
         }
@@ -112,7 +131,11 @@ public sealed class QueueChecker(TimeProvider clock)
     {
         foreach (Delivery acknowledged in deliveries.Where(delivery => delivery.AcknowledgedAt is not null))
         {
-            violations.AddRange(deliveries.Where(other => other.SentAt > acknowledged.AcknowledgedAt).Select(_ => $"delivered after its acknowledgement: {body}"));
+            violations.AddRange(
+                deliveries
+                    .Where(other => other.SentAt > acknowledged.AcknowledgedAt)
+                    .Select(_ => $"delivered after its acknowledgement: {body}")
+            );
         }
 
         if (deliveries.Count(delivery => delivery.AcknowledgedAt is not null) > 1)
@@ -137,7 +160,10 @@ public sealed class QueueChecker(TimeProvider clock)
             }
         }
 
-        if (deliveries.Length > deliveries.Max(delivery => delivery.DeliveryCount) || deliveries.Select(delivery => delivery.DeliveryCount).Distinct().Count() < deliveries.Length)
+        if (
+            deliveries.Length > deliveries.Max(delivery => delivery.DeliveryCount)
+            || deliveries.Select(delivery => delivery.DeliveryCount).Distinct().Count() < deliveries.Length
+        )
         {
             violations.Add($"delivery counts {string.Join(',', deliveries.Select(delivery => delivery.DeliveryCount))}: {body}");
         }
@@ -150,7 +176,12 @@ public sealed class QueueChecker(TimeProvider clock)
     private static void CheckGroup(IEnumerable<Enqueue> group, ILookup<string, Delivery> deliveries, List<string> violations)
     {
         Delivery? held = null;
-        foreach (Delivery next in group.SelectMany(enqueue => deliveries[enqueue.Body]).Where(delivery => delivery.HeldUntil > delivery.ToldAt).OrderBy(delivery => delivery.ToldAt))
+        foreach (
+            Delivery next in group
+                .SelectMany(enqueue => deliveries[enqueue.Body])
+                .Where(delivery => delivery.HeldUntil > delivery.ToldAt)
+                .OrderBy(delivery => delivery.ToldAt)
+        )
         {
             if (held is not null && held.Body != next.Body && next.ToldAt < held.HeldUntil)
             {
@@ -171,7 +202,13 @@ public sealed class QueueChecker(TimeProvider clock)
                     violations.Add($"delivered before an earlier one of its group was done: {enqueue.Body}");
                 }
 
-                doneAt = Math.Max(doneAt, all.Where(delivery => delivery.AcknowledgedAt is not null || delivery.IsDoubtful).Select(delivery => delivery.HeldUntil).DefaultIfEmpty(doneAt).Min());
+                doneAt = Math.Max(
+                    doneAt,
+                    all.Where(delivery => delivery.AcknowledgedAt is not null || delivery.IsDoubtful)
+                        .Select(delivery => delivery.HeldUntil)
+                        .DefaultIfEmpty(doneAt)
+                        .Min()
+                );
             }
         }
     }
@@ -183,7 +220,11 @@ public sealed class QueueChecker(TimeProvider clock)
     private void CheckOrder(Dictionary<string, Enqueue> enqueues, ILookup<string, Delivery> deliveries, List<string> violations)
     {
         var overtaken = new List<(long LaterTold, string Body)>();
-        foreach (IGrouping<(int, int, string?), Enqueue> line in enqueues.Values.GroupBy(enqueue => (enqueue.Producer, enqueue.Priority, enqueue.Group)))
+        foreach (
+            IGrouping<(int, int, string?), Enqueue> line in enqueues.Values.GroupBy(enqueue =>
+                (enqueue.Producer, enqueue.Priority, enqueue.Group)
+            )
+        )
         {
             long laterTold = long.MaxValue;
             foreach (Enqueue enqueue in line.OrderByDescending(enqueue => enqueue.Index))
@@ -207,7 +248,9 @@ public sealed class QueueChecker(TimeProvider clock)
     /// <summary>Those for whom no dequeue is left that may have had them when others left before them.</summary>
     private IEnumerable<string> Unexplained(IEnumerable<(long LaterTold, string Body)> overtaken)
     {
-        var doubts = new Queue<long>(_perhapsTaken.OrderBy(doubt => doubt.SentAt).SelectMany(doubt => Enumerable.Repeat(doubt.SentAt, doubt.Max)));
+        var doubts = new Queue<long>(
+            _perhapsTaken.OrderBy(doubt => doubt.SentAt).SelectMany(doubt => Enumerable.Repeat(doubt.SentAt, doubt.Max))
+        );
         foreach ((long laterTold, string body) in overtaken.Order())
         {
             while (doubts.TryPeek(out long sentAt) && sentAt + Ticks(s_longestDoubt) < laterTold)

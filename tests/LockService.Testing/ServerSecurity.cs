@@ -32,7 +32,9 @@ internal static class ServerSecurity
         string file = Path.Combine(directory, "jaas.conf");
         IEnumerable<string> entries = users.Select(user => $"  user_{user.Key}=\"{user.Value}\"");
         await File.WriteAllTextAsync(
-            file, $"Server {{\n  org.apache.zookeeper.server.auth.DigestLoginModule required\n{string.Join('\n', entries)};\n}};\n");
+            file,
+            $"Server {{\n  org.apache.zookeeper.server.auth.DigestLoginModule required\n{string.Join('\n', entries)};\n}};\n"
+        );
         return file;
     }
 }

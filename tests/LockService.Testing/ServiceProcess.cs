@@ -14,8 +14,7 @@ namespace LockService.Testing;
 public sealed class ServiceProcess : IAsyncDisposable
 {
     /// <summary>Prints the service's process id, then waits for the end of the pipe, and kills what is left of it.</summary>
-    private const string Watchdog =
-        """
+    private const string Watchdog = """
         exec 3<&0 2>/dev/null
         "$@" </dev/null 3<&- 2>&1 &
         service=$!
@@ -38,7 +37,11 @@ public sealed class ServiceProcess : IAsyncDisposable
         _exited = FollowAsync();
         Address = address;
         ProcessId = processId;
-        Http = new HttpClient(new SocketsHttpHandler { MaxConnectionsPerServer = 1000 }) { BaseAddress = address, Timeout = TimeSpan.FromMinutes(12) };
+        Http = new HttpClient(new SocketsHttpHandler { MaxConnectionsPerServer = 1000 })
+        {
+            BaseAddress = address,
+            Timeout = TimeSpan.FromMinutes(12),
+        };
     }
 
     /// <summary>
@@ -64,7 +67,8 @@ public sealed class ServiceProcess : IAsyncDisposable
     /// <param name="assembly">The service's assembly.</param>
     /// <param name="zooKeeper">The connect string; empty for a service that keeps its state itself.</param>
     /// <param name="settings">More settings, such as <c>--LockService:SessionTimeoutMs=4000</c>.</param>
-    public static Task<ServiceProcess> StartAsync(string assembly, string zooKeeper, params string[] settings) => StartAsync(assembly, zooKeeper, [], settings);
+    public static Task<ServiceProcess> StartAsync(string assembly, string zooKeeper, params string[] settings) =>
+        StartAsync(assembly, zooKeeper, [], settings);
 
     /// <summary>Starts the service and waits until it answers; not until it is ready.</summary>
     /// <param name="assembly">The service's assembly.</param>
@@ -73,13 +77,27 @@ public sealed class ServiceProcess : IAsyncDisposable
     /// <param name="settings">More settings.</param>
     /// <param name="secure">Where it is to listen for https besides; null for nowhere.</param>
     public static async Task<ServiceProcess> StartAsync(
-        string assembly, string zooKeeper, IEnumerable<string> environment, IEnumerable<string> settings, Uri? secure = null)
+        string assembly,
+        string zooKeeper,
+        IEnumerable<string> environment,
+        IEnumerable<string> settings,
+        Uri? secure = null
+    )
     {
         var address = new Uri($"http://127.0.0.1:{FreePort.Next()}");
         string[] command =
         [
-            "-c", Watchdog, "watchdog", "env", .. environment, "dotnet", assembly,
-            "--urls", secure is null ? address.ToString() : $"{address};{secure}", $"--LockService:ZooKeeper={zooKeeper}", .. settings,
+            "-c",
+            Watchdog,
+            "watchdog",
+            "env",
+            .. environment,
+            "dotnet",
+            assembly,
+            "--urls",
+            secure is null ? address.ToString() : $"{address};{secure}",
+            $"--LockService:ZooKeeper={zooKeeper}",
+            .. settings,
         ];
         var start = new ProcessStartInfo("sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true };
         HideTestVariables(start);
@@ -88,7 +106,11 @@ public sealed class ServiceProcess : IAsyncDisposable
         var service = new ServiceProcess(process, address, processId);
         try
         {
-            await Eventually.TrueAsync("the service answers", () => service.StatusIsAsync("/livez", HttpStatusCode.OK), TimeSpan.FromSeconds(60));
+            await Eventually.TrueAsync(
+                "the service answers",
+                () => service.StatusIsAsync("/livez", HttpStatusCode.OK),
+                TimeSpan.FromSeconds(60)
+            );
             return service;
         }
         catch (Exception e)
@@ -102,7 +124,11 @@ public sealed class ServiceProcess : IAsyncDisposable
     public static void HideTestVariables(ProcessStartInfo start)
     {
         start.Environment.Remove("DOTNET_RUNNING_IN_CONTAINER");
-        foreach (string name in start.Environment.Keys.Where(name => name.StartsWith("LOCKSERVICE_", StringComparison.OrdinalIgnoreCase)).ToArray())
+        foreach (
+            string name in start
+                .Environment.Keys.Where(name => name.StartsWith("LOCKSERVICE_", StringComparison.OrdinalIgnoreCase))
+                .ToArray()
+        )
         {
             start.Environment.Remove(name);
         }

@@ -30,7 +30,11 @@ public sealed class SocketClient : HttpMessageHandler
 
     /// <summary>Opens a connection.</summary>
     /// <exception cref="WebSocketException">There is no service, or it refuses.</exception>
-    public static async Task<SocketClient> ConnectAsync(Uri service, CancellationToken cancellation = default, params (string Name, string Value)[] headers)
+    public static async Task<SocketClient> ConnectAsync(
+        Uri service,
+        CancellationToken cancellation = default,
+        params (string Name, string Value)[] headers
+    )
     {
         ArgumentNullException.ThrowIfNull(headers);
         var client = new SocketClient();
@@ -87,7 +91,11 @@ public sealed class SocketClient : HttpMessageHandler
     {
         ArgumentNullException.ThrowIfNull(request);
         var headers = new JsonObject();
-        foreach ((string name, IEnumerable<string> values) in request.Headers.Concat(request.Content?.Headers ?? Enumerable.Empty<KeyValuePair<string, IEnumerable<string>>>()))
+        foreach (
+            (string name, IEnumerable<string> values) in request.Headers.Concat(
+                request.Content?.Headers ?? Enumerable.Empty<KeyValuePair<string, IEnumerable<string>>>()
+            )
+        )
         {
             if (name is not ("Content-Length" or "Host"))
             {
@@ -96,11 +104,17 @@ public sealed class SocketClient : HttpMessageHandler
         }
 
         string body = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellationToken);
-        string target = JsonSerializer.Serialize(request.RequestUri!.OriginalString[request.RequestUri.GetLeftPart(UriPartial.Authority).Length..]);
+        string target = JsonSerializer.Serialize(
+            request.RequestUri!.OriginalString[request.RequestUri.GetLeftPart(UriPartial.Authority).Length..]
+        );
         try
         {
-            return ToResponse(await AskAsync(
-                $"\"{request.Method.Method.ToLowerInvariant()}\":{target},\"headers\":{headers.ToJsonString()}{(body.Length > 0 ? ",\"body\":" : "")}{body}}}", cancellationToken));
+            return ToResponse(
+                await AskAsync(
+                    $"\"{request.Method.Method.ToLowerInvariant()}\":{target},\"headers\":{headers.ToJsonString()}{(body.Length > 0 ? ",\"body\":" : "")}{body}}}",
+                    cancellationToken
+                )
+            );
         }
         catch (Exception e) when (e is WebSocketException or ObjectDisposedException)
         {
@@ -120,12 +134,22 @@ public sealed class SocketClient : HttpMessageHandler
     private static HttpResponseMessage ToResponse(JsonElement answer)
     {
         int status = answer.GetProperty("status").GetInt32();
-        string body = answer.TryGetProperty("body", out JsonElement json) ? json.GetRawText() : answer.TryGetProperty("text", out JsonElement text) ? text.GetString()! : "";
+        string body =
+            answer.TryGetProperty("body", out JsonElement json) ? json.GetRawText()
+            : answer.TryGetProperty("text", out JsonElement text) ? text.GetString()!
+            : "";
         var response = new HttpResponseMessage((HttpStatusCode)status) { Content = new StringContent(body) };
         response.Headers.TryAddWithoutValidation("Cache-Control", "no-store");
         response.Content.Headers.Remove("Content-Type");
-        response.Content.Headers.TryAddWithoutValidation("Content-Type", status < 400 ? "application/json; charset=utf-8" : "application/problem+json");
-        foreach (JsonProperty header in answer.TryGetProperty("headers", out JsonElement headers) ? [.. headers.EnumerateObject()] : Array.Empty<JsonProperty>())
+        response.Content.Headers.TryAddWithoutValidation(
+            "Content-Type",
+            status < 400 ? "application/json; charset=utf-8" : "application/problem+json"
+        );
+        foreach (
+            JsonProperty header in answer.TryGetProperty("headers", out JsonElement headers)
+                ? [.. headers.EnumerateObject()]
+                : Array.Empty<JsonProperty>()
+        )
         {
             if (!response.Headers.TryAddWithoutValidation(header.Name, header.Value.GetString()))
             {
@@ -194,7 +218,11 @@ public sealed class SocketClient : HttpMessageHandler
         foreach (JsonElement one in message.ValueKind == JsonValueKind.Array ? [.. message.EnumerateArray()] : new[] { message })
         {
             JsonElement id = one.GetProperty("id");
-            if (!one.TryGetProperty("event", out _) && id.ValueKind == JsonValueKind.Number && _asked.TryRemove(id.GetInt64(), out TaskCompletionSource<JsonElement>? answer))
+            if (
+                !one.TryGetProperty("event", out _)
+                && id.ValueKind == JsonValueKind.Number
+                && _asked.TryRemove(id.GetInt64(), out TaskCompletionSource<JsonElement>? answer)
+            )
             {
                 answer.SetResult(one);
             }

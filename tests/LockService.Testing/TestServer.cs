@@ -20,14 +20,16 @@ public abstract class TestServer : IAsyncDisposable
     public static async Task<TestServer> StartAnyAsync() => IsApache ? await ZooKeeperServer.StartNewAsync() : new NodeServer();
 
     /// <summary>As <see cref="StartAnyAsync"/>, for tests that neither stop the server nor look at other tests' nodes: all share one process of Apache's.</summary>
-    internal static async Task<TestServer> ShareAnyAsync() => IsApache ? new SharedServer(await SharedServer.Process.Value) : new NodeServer();
+    internal static async Task<TestServer> ShareAnyAsync() =>
+        IsApache ? new SharedServer(await SharedServer.Process.Value) : new NodeServer();
 
-    private static bool IsApache => Environment.GetEnvironmentVariable(Switch) switch
-    {
-        "apache" => true,
-        null or "" or "node" => false,
-        { } other => throw new InvalidOperationException($"{Switch} is 'node' or 'apache', not '{other}'."),
-    };
+    private static bool IsApache =>
+        Environment.GetEnvironmentVariable(Switch) switch
+        {
+            "apache" => true,
+            null or "" or "node" => false,
+            { } other => throw new InvalidOperationException($"{Switch} is 'node' or 'apache', not '{other}'."),
+        };
 
     /// <summary>Cuts all connections and stops the server; port and data are kept for <see cref="StartAsync"/>.</summary>
     public abstract Task StopAsync();

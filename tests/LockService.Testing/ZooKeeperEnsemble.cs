@@ -28,7 +28,10 @@ public sealed class ZooKeeperEnsemble : IAsyncDisposable
     /// Where a member reaches a port of another one: given the two members' numbers, from 0, and the port. Default: the port itself. The
     /// membership of an ensemble with routes cannot be changed, since its members would tell each other theirs.
     /// </param>
-    public static async Task<ZooKeeperEnsemble> StartNewAsync(ZooKeeperServerOptions? options = null, Func<int, int, int, int>? route = null)
+    public static async Task<ZooKeeperEnsemble> StartNewAsync(
+        ZooKeeperServerOptions? options = null,
+        Func<int, int, int, int>? route = null
+    )
     {
         for (int attempt = 1; ; attempt++)
         {
@@ -79,12 +82,21 @@ public sealed class ZooKeeperEnsemble : IAsyncDisposable
 
     private static ZooKeeperEnsemble Prepare(ZooKeeperServerOptions options, Func<int, int, int, int>? route)
     {
-        (int Client, int Peer, int Election)[] ports = [.. Enumerable.Range(0, Members).Select(_ => (FreePort.Next(), FreePort.Next(), FreePort.Next()))];
-        return new ZooKeeperEnsemble([.. ports.Select((port, member) => NewMember(ForMember(options, member, ports, route), port.Client, member + 1))]);
+        (int Client, int Peer, int Election)[] ports =
+        [
+            .. Enumerable.Range(0, Members).Select(_ => (FreePort.Next(), FreePort.Next(), FreePort.Next())),
+        ];
+        return new ZooKeeperEnsemble([
+            .. ports.Select((port, member) => NewMember(ForMember(options, member, ports, route), port.Client, member + 1)),
+        ]);
     }
 
     private static ZooKeeperServerOptions ForMember(
-        ZooKeeperServerOptions options, int member, (int Client, int Peer, int Election)[] ports, Func<int, int, int, int>? route)
+        ZooKeeperServerOptions options,
+        int member,
+        (int Client, int Peer, int Election)[] ports,
+        Func<int, int, int, int>? route
+    )
     {
         var config = new Dictionary<string, string>(options.Config)
         {
@@ -96,7 +108,8 @@ public sealed class ZooKeeperEnsemble : IAsyncDisposable
         for (int i = 0; i < Members; i++)
         {
             int Reached(int port) => route is null || i == member ? port : route(member, i, port);
-            config[$"server.{i + 1}"] = $"127.0.0.1:{Reached(ports[i].Peer)}:{Reached(ports[i].Election)}:participant;127.0.0.1:{ports[i].Client}";
+            config[$"server.{i + 1}"] =
+                $"127.0.0.1:{Reached(ports[i].Peer)}:{Reached(ports[i].Election)}:participant;127.0.0.1:{ports[i].Client}";
         }
 
         var properties = new Dictionary<string, string>(options.SystemProperties)
@@ -132,7 +145,8 @@ public sealed class ZooKeeperEnsemble : IAsyncDisposable
 
                 return found.Count == count;
             },
-            TimeSpan.FromSeconds(60));
+            TimeSpan.FromSeconds(60)
+        );
         return found;
     }
 }

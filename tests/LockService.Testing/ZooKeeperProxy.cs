@@ -166,8 +166,7 @@ public sealed class ZooKeeperProxy : IDisposable
         Resume();
     }
 
-    internal void AwaitOpen(ProxyDirections direction) =>
-        (direction == ProxyDirections.ToServer ? _toServerOpen : _toClientOpen).Wait();
+    internal void AwaitOpen(ProxyDirections direction) => (direction == ProxyDirections.ToServer ? _toServerOpen : _toClientOpen).Wait();
 
     internal void Forget(ProxyConnection connection)
     {

@@ -17,8 +17,7 @@ public sealed class ZooKeeperServer : TestServer
     /// the end of the pipe when the test process dies, stops it and removes the directory. What the server prints goes through a pipe, so
     /// that it can still say so when it may not write to files.
     /// </summary>
-    private const string Watchdog =
-        """
+    private const string Watchdog = """
         directory=$1; shift
         [ -p "$directory/output" ] || mkfifo "$directory/output"
         cat <"$directory/output" >>"$directory/log" &
@@ -168,8 +167,12 @@ public sealed class ZooKeeperServer : TestServer
         // Whoever starts writes one of all that it has.
         await RestartAsync();
         await StopAsync();
-        string[] files = [.. Directory.GetFiles(Path.Combine(DataDirectory, "version-2"), "snapshot.*")
-            .OrderBy(file => Convert.ToInt64(Path.GetExtension(file)[1..], 16))];
+        string[] files =
+        [
+            .. Directory
+                .GetFiles(Path.Combine(DataDirectory, "version-2"), "snapshot.*")
+                .OrderBy(file => Convert.ToInt64(Path.GetExtension(file)[1..], 16)),
+        ];
         Array.ForEach(files[..^1], File.Delete);
         File.Move(files[^1], Path.Combine(DataDirectory, "version-2", $"snapshot.{zxid:x}"));
         await StartAsync();
@@ -210,7 +213,11 @@ public sealed class ZooKeeperServer : TestServer
 
     /// <summary>The last transaction in each snapshot that the server has written.</summary>
     public IReadOnlyList<long> Snapshots() =>
-        [.. Directory.GetFiles(Path.Combine(DataDirectory, "version-2"), "snapshot.*").Select(file => Convert.ToInt64(Path.GetExtension(file)[1..], 16))];
+        [
+            .. Directory
+                .GetFiles(Path.Combine(DataDirectory, "version-2"), "snapshot.*")
+                .Select(file => Convert.ToInt64(Path.GetExtension(file)[1..], 16)),
+        ];
 
     /// <summary>Its version, as in "3.8.0"; "unknown" if it does not tell.</summary>
     public async Task<string> VersionAsync()
@@ -316,7 +323,9 @@ public sealed class ZooKeeperServer : TestServer
     private async Task RestartWithAsync(Func<long, Task> write)
     {
         const string prefix = "Zxid: 0x";
-        string zxid = (await AskAsync("srvr")).Split('\n').Single(line => line.StartsWith(prefix, StringComparison.Ordinal))[prefix.Length..];
+        string zxid = (await AskAsync("srvr")).Split('\n').Single(line => line.StartsWith(prefix, StringComparison.Ordinal))[
+            prefix.Length..
+        ];
         await StopAsync();
         // Beyond what sessions that ended in between may have written.
         await write(long.Parse(zxid, NumberStyles.HexNumber, CultureInfo.InvariantCulture) + 1_000);

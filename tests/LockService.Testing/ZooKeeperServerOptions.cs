@@ -24,7 +24,8 @@ public sealed record ZooKeeperServerOptions
     /// <summary>
     /// A directory whose jars come before this machine's ZooKeeper: those of another version. Default: that of <c>LOCKSERVICE_ZOOKEEPER_JARS</c>, if any.
     /// </summary>
-    public string? Jars { get; init; } = Environment.GetEnvironmentVariable("LOCKSERVICE_ZOOKEEPER_JARS") is { Length: > 0 } given ? given : null;
+    public string? Jars { get; init; } =
+        Environment.GetEnvironmentVariable("LOCKSERVICE_ZOOKEEPER_JARS") is { Length: > 0 } given ? given : null;
 
     /// <summary>A directory of which a new server has a copy as its <c>version-2</c>. Default: none.</summary>
     public string? Snapshots { get; init; }
@@ -58,7 +59,11 @@ public sealed record ZooKeeperServerOptions
             properties["java.security.auth.login.config"] = await ServerSecurity.WriteSaslAsync(directory, SaslUsers);
         }
 
-        return this with { Config = config, SystemProperties = properties };
+        return this with
+        {
+            Config = config,
+            SystemProperties = properties,
+        };
     }
 
     internal string[] ConfigLines(int port, string dataDirectory)

@@ -7,7 +7,10 @@ namespace LockService.ZooKeeper.Tests;
 public sealed class AccessTests(ApacheFixture zookeeper)
 {
     private static readonly Acl[] s_readers =
-        [new Acl(Permissions.Read | Permissions.Admin, "world", "anyone"), new Acl(Permissions.All, "digest", "bob:ikIaKsbtGweaHnb/jKn7OHqbunM=")];
+    [
+        new Acl(Permissions.Read | Permissions.Admin, "world", "anyone"),
+        new Acl(Permissions.All, "digest", "bob:ikIaKsbtGweaHnb/jKn7OHqbunM="),
+    ];
 
     [Fact]
     public async Task A_list_that_was_set_reads_back_with_its_version_and_binds()

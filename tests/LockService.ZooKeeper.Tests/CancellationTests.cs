@@ -13,8 +13,9 @@ public sealed class CancellationTests(ApacheFixture zookeeper)
         using var cancellation = new CancellationTokenSource();
         await cancellation.CancelAsync();
 
-        RequestAbandonedException abandoned =
-            await Assert.ThrowsAsync<RequestAbandonedException>(() => client.CreateAsync("/n", cancellation: cancellation.Token));
+        RequestAbandonedException abandoned = await Assert.ThrowsAsync<RequestAbandonedException>(() =>
+            client.CreateAsync("/n", cancellation: cancellation.Token)
+        );
 
         Assert.Equal(RequestOutcome.NotSent, abandoned.Outcome);
         Assert.Null(await client.ExistsAsync("/n"));

@@ -19,7 +19,13 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
 
     private string KeyFile => Path.Combine(_directory, "client.key");
 
-    private TlsOptions Tls => new() { AuthorityFile = AuthorityFile, ClientCertificateFile = CertificateFile, ClientKeyFile = KeyFile };
+    private TlsOptions Tls =>
+        new()
+        {
+            AuthorityFile = AuthorityFile,
+            ClientCertificateFile = CertificateFile,
+            ClientKeyFile = KeyFile,
+        };
 
     public void Dispose()
     {
@@ -41,11 +47,9 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
         using X509Certificate2 newClient = _new.IssueClient("new");
         CertificateAuthority.WritePem(oldClient, CertificateFile, KeyFile);
         await File.WriteAllTextAsync(AuthorityFile, _old.Certificate.ExportCertificatePem());
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions
-        {
-            Servers = ConnectString.Parse($"localhost:{before.Port},localhost:{after.Port}"),
-            Tls = Tls,
-        });
+        await using var client = new ZooKeeperClient(
+            new ZooKeeperOptions { Servers = ConnectString.Parse($"localhost:{before.Port},localhost:{after.Port}"), Tls = Tls }
+        );
         await Eventually.CompletesAsync("the client is connected", client.WhenConnectedAsync());
         long session = client.SessionId;
         Assert.Equal((1, 0), (before.Established, after.Established));
@@ -64,7 +68,12 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
     {
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         using X509Certificate2 server = _old.IssueServer();
-        using var front = new TlsFront(ConnectString.Parse(proxy.ConnectString).Servers[0].Port, server, SslProtocols.Tls13, clientsFrom: _old);
+        using var front = new TlsFront(
+            ConnectString.Parse(proxy.ConnectString).Servers[0].Port,
+            server,
+            SslProtocols.Tls13,
+            clientsFrom: _old
+        );
         using X509Certificate2 first = _old.IssueClient("first");
         using X509Certificate2 second = _old.IssueClient("second");
         CertificateAuthority.WritePem(first, CertificateFile, KeyFile);
@@ -87,7 +96,10 @@ public sealed class CertificateRotationTests(SecureZooKeeperFixture zookeeper) :
     {
         using X509Certificate2 own = zookeeper.Authority.IssueClient("from file");
         CertificateAuthority.WritePem(own, CertificateFile, KeyFile);
-        await File.AppendAllTextAsync(CertificateFile, "\n" + _old.Certificate.ExportCertificatePem() + "\n" + await File.ReadAllTextAsync(KeyFile));
+        await File.AppendAllTextAsync(
+            CertificateFile,
+            "\n" + _old.Certificate.ExportCertificatePem() + "\n" + await File.ReadAllTextAsync(KeyFile)
+        );
         await File.WriteAllTextAsync(AuthorityFile, zookeeper.Authority.Certificate.ExportCertificatePem());
         ZooKeeperOptions options = zookeeper.SecureOptions() with { Tls = Tls with { ClientKeyFile = null } };
         await using var client = new ZooKeeperClient(options);

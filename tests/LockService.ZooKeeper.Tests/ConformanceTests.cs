@@ -28,7 +28,8 @@ public abstract class ConformanceTests
     public async Task A_node_of_every_kind_is_created_alone_and_in_a_transaction(CreateMode mode, bool inTransaction)
     {
         await using ZooKeeperClient client = await OpenAsync(_root);
-        bool sequential = mode is CreateMode.PersistentSequential or CreateMode.EphemeralSequential or CreateMode.PersistentSequentialWithTtl;
+        bool sequential =
+            mode is CreateMode.PersistentSequential or CreateMode.EphemeralSequential or CreateMode.PersistentSequentialWithTtl;
         bool hasTtl = mode is CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl;
         TimeSpan ttl = hasTtl ? TimeSpan.FromHours(1) : default;
 
@@ -52,14 +53,20 @@ public abstract class ConformanceTests
         await client.CreateAsync(node, "a"u8.ToArray());
         await client.CreateAsync($"{node}/e", mode: CreateMode.Ephemeral);
         Stat set = await client.SetDataAsync(node, "b"u8.ToArray(), 0);
-        Stat acl = await client.SetAclAsync(node, [new Acl(Permissions.All, "world", "anyone"), new Acl(Permissions.Read, "ip", "127.0.0.1")], 0);
+        Stat acl = await client.SetAclAsync(
+            node,
+            [new Acl(Permissions.All, "world", "anyone"), new Acl(Permissions.Read, "ip", "127.0.0.1")],
+            0
+        );
         await client.SyncAsync(node);
         ReadBatchResult batch = await client.ReadAsync(new ReadBatch().GetData(node).GetChildren(node).GetData($"{node}/no"));
-        TransactionResult committed = await client.CommitAsync(new Transaction()
-            .Check(node, 1)
-            .SetData(node, "c"u8.ToArray(), 1)
-            .Create($"{node}/t", default, CreateMode.Persistent)
-            .Delete($"{node}/t"));
+        TransactionResult committed = await client.CommitAsync(
+            new Transaction()
+                .Check(node, 1)
+                .SetData(node, "c"u8.ToArray(), 1)
+                .Create($"{node}/t", default, CreateMode.Persistent)
+                .Delete($"{node}/t")
+        );
 
         Assert.Equal((1, 0), (set.Version, set.AclVersion));
         Assert.Equal(1, acl.AclVersion);
@@ -170,7 +177,8 @@ public abstract class ConformanceTests
 [Collection(SharedZooKeeper.Name)]
 public sealed class StandaloneConformanceTests(ApacheFixture zookeeper) : ConformanceTests
 {
-    private protected override async Task<ZooKeeperClient> OpenAsync(string root) => await OpenAsync(root, await zookeeper.NewOptionsAsync());
+    private protected override async Task<ZooKeeperClient> OpenAsync(string root) =>
+        await OpenAsync(root, await zookeeper.NewOptionsAsync());
 }
 
 /// <summary>One server's own TLS port.</summary>
@@ -209,9 +217,13 @@ public sealed class EnsembleTlsConformanceTests : ConformanceTests, IDisposable
         _authority.Dispose();
     }
 
-    private protected override Task<ZooKeeperClient> OpenAsync(string root) => OpenAsync(root, new ZooKeeperOptions
-    {
-        Servers = ConnectString.Parse(string.Join(',', _fronts.Select(front => $"localhost:{front.Port}"))),
-        Tls = new TlsOptions { CertificateAuthorities = [_authority.Certificate] },
-    });
+    private protected override Task<ZooKeeperClient> OpenAsync(string root) =>
+        OpenAsync(
+            root,
+            new ZooKeeperOptions
+            {
+                Servers = ConnectString.Parse(string.Join(',', _fronts.Select(front => $"localhost:{front.Port}"))),
+                Tls = new TlsOptions { CertificateAuthorities = [_authority.Certificate] },
+            }
+        );
 }

@@ -34,15 +34,20 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions
-        {
-            Servers = ConnectString.Parse($"127.0.0.1:{((IPEndPoint)listener.LocalEndpoint).Port}"),
-            SessionTimeout = TimeSpan.FromSeconds(6),
-        });
+        await using var client = new ZooKeeperClient(
+            new ZooKeeperOptions
+            {
+                Servers = ConnectString.Parse($"127.0.0.1:{((IPEndPoint)listener.LocalEndpoint).Port}"),
+                SessionTimeout = TimeSpan.FromSeconds(6),
+            }
+        );
         using TcpClient silent = await Eventually.CompletesAsync("the client comes", listener.AcceptTcpClientAsync());
 
         using TcpClient second = await Eventually.CompletesAsync(
-            "the client comes again", listener.AcceptTcpClientAsync(), TimeSpan.FromSeconds(5));
+            "the client comes again",
+            listener.AcceptTcpClientAsync(),
+            TimeSpan.FromSeconds(5)
+        );
     }
 
     [Fact]
@@ -59,7 +64,12 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
             });
         }
 
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy) with { SessionTimeout = TimeSpan.FromSeconds(3) });
+        await using var client = new ZooKeeperClient(
+            await zookeeper.NewOptionsAsync(proxy) with
+            {
+                SessionTimeout = TimeSpan.FromSeconds(3),
+            }
+        );
 
         await Eventually.CompletesAsync("the client waits for the answer", client.WhenConnectedAsync());
         Assert.True(proxy.Accepted > 3, $"{proxy.Accepted} attempts");
@@ -140,7 +150,9 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
         long start = TimeProvider.System.GetTimestamp();
         for (int i = 1; i <= 5; i++)
         {
-            await Eventually.TrueAsync("the client is back", () => proxy.Connects.Count == i && client.Status.State == SessionState.Connected);
+            await Eventually.TrueAsync("the client is back", () =>
+                proxy.Connects.Count == i && client.Status.State == SessionState.Connected
+            );
             await proxy.CutAsync(client);
         }
 
@@ -155,7 +167,12 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
         using ZooKeeperProxy third = zookeeper.NewProxy();
         ZooKeeperProxy[] proxies = [first, second, third];
         // Fourteen attempts take about ten seconds, which the session has to outlive.
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxies) with { SessionTimeout = TimeSpan.FromSeconds(40) });
+        await using var client = new ZooKeeperClient(
+            await zookeeper.NewOptionsAsync(proxies) with
+            {
+                SessionTimeout = TimeSpan.FromSeconds(40),
+            }
+        );
         await client.WhenConnectedAsync();
         long session = client.SessionId;
         int before = proxies.Sum(proxy => proxy.Accepted);
@@ -182,7 +199,12 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
             // A new client each time: one that is cut again and again waits longer and longer.
             using ZooKeeperProxy proxy = zookeeper.NewProxy();
             ZooKeeperOptions options = await zookeeper.NewOptionsAsync(proxy);
-            await using var client = new ZooKeeperClient(options with { Servers = ConnectString.Parse($"127.0.0.1:{FreePort.Next()},{options.Servers}") });
+            await using var client = new ZooKeeperClient(
+                options with
+                {
+                    Servers = ConnectString.Parse($"127.0.0.1:{FreePort.Next()},{options.Servers}"),
+                }
+            );
             await Eventually.CompletesAsync("the client is connected", client.WhenConnectedAsync());
             long start = TimeProvider.System.GetTimestamp();
             await proxy.CutAsync(client);
@@ -206,9 +228,9 @@ public sealed class ConnectingTests(ApacheFixture zookeeper)
         proxy.Refuse();
         await proxy.CutAsync(client);
 
-        await Eventually.TrueAsync(
-            "the alarm is raised",
-            () => log.Lines.Any(line => line.Level == LogLevel.Critical && line.Text.Contains("restored", StringComparison.Ordinal)));
+        await Eventually.TrueAsync("the alarm is raised", () =>
+            log.Lines.Any(line => line.Level == LogLevel.Critical && line.Text.Contains("restored", StringComparison.Ordinal))
+        );
         Assert.NotEqual(SessionState.Connected, client.Status.State);
     }
 

@@ -19,7 +19,9 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
         await using var nobody = new ZooKeeperClient(zookeeper.SecureOptions());
 
         await Eventually.CompletesAsync(
-            "the node is created", bob.CreateAsync(path, acl: [new Acl(Permissions.All, "digest", s_bob.DigestId)]));
+            "the node is created",
+            bob.CreateAsync(path, acl: [new Acl(Permissions.All, "digest", s_bob.DigestId)])
+        );
 
         Assert.NotNull(await bob.GetDataAsync(path));
         await IsDeniedAsync(impostor, path);
@@ -36,9 +38,11 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
         await Eventually.CompletesAsync("the node is created", client.CreateAsync(path));
 
         await client.CreateAsync($"{path}/open", acl: Acl.Open);
-        await client.CommitAsync(new Transaction()
-            .Create($"{path}/own", default, CreateMode.Persistent)
-            .Create($"{path}/open-too", default, CreateMode.Persistent, Acl.Open));
+        await client.CommitAsync(
+            new Transaction()
+                .Create($"{path}/own", default, CreateMode.Persistent)
+                .Create($"{path}/open-too", default, CreateMode.Persistent, Acl.Open)
+        );
 
         Acl[] own = [new(Permissions.All, "digest", s_bob.DigestId), new(Permissions.All, "sasl", "alice")];
         Assert.Equal(own, (await client.GetAclAsync(path))?.Entries);
@@ -83,7 +87,10 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     public async Task A_SASL_user_has_his_rights_over_TLS()
     {
         string path = zookeeper.NewPath();
-        ZooKeeperOptions options = zookeeper.SecureOptions() with { Credentials = new CredentialOptions { Sasl = SecureZooKeeperFixture.Alice } };
+        ZooKeeperOptions options = zookeeper.SecureOptions() with
+        {
+            Credentials = new CredentialOptions { Sasl = SecureZooKeeperFixture.Alice },
+        };
         await using var alice = new ZooKeeperClient(options);
         await using var nobody = new ZooKeeperClient(zookeeper.SecureOptions());
 
@@ -110,7 +117,10 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
             _ = proxy.CutBeforeForwarding(kind);
         }
 
-        await EndsAsync(InClear(new CredentialOptions { Digest = [s_bob], Sasl = SecureZooKeeperFixture.Alice }, proxy), $"when {named} was presented");
+        await EndsAsync(
+            InClear(new CredentialOptions { Digest = [s_bob], Sasl = SecureZooKeeperFixture.Alice }, proxy),
+            $"when {named} was presented"
+        );
         Assert.Equal(3, proxy.Connects.Count);
     }
 
@@ -165,9 +175,13 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
         await EndsAsync(options with { SessionTimeout = TimeSpan.FromSeconds(2) }, "enforces");
         await EndsAsync(options, "enforces", client => client.ExistsAsync("/"));
         await EndsAsync(
-            options with { Credentials = new CredentialOptions { Digest = [s_bob], AllowPasswordsWithoutTls = true } },
+            options with
+            {
+                Credentials = new CredentialOptions { Digest = [s_bob], AllowPasswordsWithoutTls = true },
+            },
             "enforces",
-            client => client.ExistsAsync("/"));
+            client => client.ExistsAsync("/")
+        );
         var alice = new CredentialOptions { Sasl = new UserPassword("alice", "pw"), AllowPasswordsWithoutTls = true };
         await using var accepted = new ZooKeeperClient(options with { Credentials = alice });
         Assert.NotNull(await Eventually.CompletesAsync("the right user is served", accepted.ExistsAsync("/")));
@@ -178,7 +192,9 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     {
         ZooKeeperOptions plain = SecureZooKeeperFixture.OptionsFor(zookeeper.Server.Port, tls: null);
 
-        Assert.Throws<ArgumentException>(() => new ZooKeeperClient(plain with { Credentials = new CredentialOptions { Digest = [s_bob] } }));
+        Assert.Throws<ArgumentException>(() =>
+            new ZooKeeperClient(plain with { Credentials = new CredentialOptions { Digest = [s_bob] } })
+        );
         Assert.Throws<ArgumentException>(() => new ZooKeeperClient(plain with { Credentials = new CredentialOptions { Sasl = s_bob } }));
     }
 
@@ -214,12 +230,16 @@ public sealed class CredentialTests(SecureZooKeeperFixture zookeeper)
     }
 
     private ZooKeeperOptions WithDigest(params UserPassword[] users) =>
-        zookeeper.SecureOptions() with { Credentials = new CredentialOptions { Digest = users } };
+        zookeeper.SecureOptions() with
+        {
+            Credentials = new CredentialOptions { Digest = users },
+        };
 
     /// <summary>Through a proxy that can tell frames apart, which it could not under TLS.</summary>
-    private ZooKeeperOptions InClear(CredentialOptions credentials, ZooKeeperProxy? proxy = null) => new()
-    {
-        Servers = ConnectString.Parse(proxy?.ConnectString ?? zookeeper.Server.ConnectString),
-        Credentials = credentials with { AllowPasswordsWithoutTls = true },
-    };
+    private ZooKeeperOptions InClear(CredentialOptions credentials, ZooKeeperProxy? proxy = null) =>
+        new()
+        {
+            Servers = ConnectString.Parse(proxy?.ConnectString ?? zookeeper.Server.ConnectString),
+            Credentials = credentials with { AllowPasswordsWithoutTls = true },
+        };
 }

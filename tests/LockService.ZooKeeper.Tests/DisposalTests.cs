@@ -25,7 +25,11 @@ public sealed class DisposalTests(ApacheFixture zookeeper)
     public async Task Disposing_does_not_wait_for_a_server_that_swallows_packets()
     {
         using var full = new FullBacklog();
-        var options = new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{full.Port}"), SessionTimeout = TimeSpan.FromMinutes(1) };
+        var options = new ZooKeeperOptions
+        {
+            Servers = ConnectString.Parse($"127.0.0.1:{full.Port}"),
+            SessionTimeout = TimeSpan.FromMinutes(1),
+        };
         var client = new ZooKeeperClient(options);
         await Eventually.TrueAsync("the client tries to connect", () => full.Waiting == 1);
 

@@ -40,7 +40,8 @@ public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture
         Assert.Equal(Lines(before.Value).Order(), Lines(again).Order());
         Assert.Equal(
             _ensemble.Servers.Select(server => server.ConnectString).Order(),
-            EnsembleOperations.ServersIn(again).Select(server => server.ToString()).Order());
+            EnsembleOperations.ServersIn(again).Select(server => server.ToString()).Order()
+        );
     }
 
     [Fact]
@@ -93,16 +94,23 @@ public sealed partial class EnsembleReconfigurationTests(EnsembleFixture fixture
 
     private static ZooKeeperOptions Options(string servers) => new() { Servers = ConnectString.Parse(servers) };
 
-    private static ZooKeeperClient Admin(string servers) => new(Options(servers) with
-    {
-        Credentials = new CredentialOptions { Digest = [ZooKeeperEnsemble.Super], AllowPasswordsWithoutTls = true },
-    });
+    private static ZooKeeperClient Admin(string servers) =>
+        new(
+            Options(servers) with
+            {
+                Credentials = new CredentialOptions { Digest = [ZooKeeperEnsemble.Super], AllowPasswordsWithoutTls = true },
+            }
+        );
 
     private static string[] Lines(NodeData config) =>
         [.. Encoding.UTF8.GetString(config.Data.Span).Split('\n').Where(line => line.StartsWith("server.", StringComparison.Ordinal))];
 
     private static long Id(NodeData config) =>
-        long.Parse(Version().Match(Encoding.UTF8.GetString(config.Data.Span)).Groups[1].Value, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+        long.Parse(
+            Version().Match(Encoding.UTF8.GetString(config.Data.Span)).Groups[1].Value,
+            NumberStyles.HexNumber,
+            CultureInfo.InvariantCulture
+        );
 
     [GeneratedRegex("version=([0-9a-f]+)")]
     private static partial Regex Version();

@@ -75,7 +75,11 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
     {
         ZooKeeperProxy[] proxies = [.. _ensemble.Servers.Select(server => new ZooKeeperProxy(server.Port))];
         await using var client = new ZooKeeperClient(
-            Options(string.Join(',', proxies.Select(proxy => proxy.ConnectString))) with { SessionTimeout = TimeSpan.FromSeconds(60) });
+            Options(string.Join(',', proxies.Select(proxy => proxy.ConnectString))) with
+            {
+                SessionTimeout = TimeSpan.FromSeconds(60),
+            }
+        );
         await client.CreateAsync(_root, mode: CreateMode.Ephemeral);
         long session = client.SessionId;
         Task<SessionStatus> lost = client.Status.Next;
@@ -91,7 +95,10 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
 
         // Eight may come quickly; each of the others has to be earned for a second.
         Assert.True(took >= TimeSpan.FromSeconds(5), $"fourteen attempts within {took}");
-        Assert.Equal(session, (await Eventually.CompletesAsync("the session goes on", client.ExistsAsync(_root), s_recovery))?.EphemeralOwner);
+        Assert.Equal(
+            session,
+            (await Eventually.CompletesAsync("the session goes on", client.ExistsAsync(_root), s_recovery))?.EphemeralOwner
+        );
         Array.ForEach(proxies, proxy => proxy.Dispose());
     }
 
@@ -130,7 +137,9 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         Task<CreatedNode> late = client.CreateAsync($"{_root}/n-", mode: CreateMode.PersistentSequential);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => late);
         CreatedNode created = await Eventually.CompletesAsync(
-            "the session has moved", client.CreateAsync($"{_root}/n-", mode: CreateMode.PersistentSequential));
+            "the session has moved",
+            client.CreateAsync($"{_root}/n-", mode: CreateMode.PersistentSequential)
+        );
         used.Resume();
         await Eventually.TrueAsync("the old request is delivered", () => used.Requests.Any(IsLateCreate));
 
@@ -140,7 +149,8 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         NodeChildren? children = await client.GetChildrenAsync(_root);
         Assert.Equal(["after", created.Path[(_root.Length + 1)..]], children!.Names.Order());
 
-        static bool IsLateCreate(ProxiedRequest request) => request.Connection == 1 && request.Kind == RequestKind.Create2 && request.Xid > 1;
+        static bool IsLateCreate(ProxiedRequest request) =>
+            request.Connection == 1 && request.Kind == RequestKind.Create2 && request.Xid > 1;
     }
 
     [Fact]
@@ -157,8 +167,9 @@ public sealed class EnsembleTests(EnsembleFixture fixture) : IAsyncLifetime
         // Whatever lies there, its transactions are older than those the session has seen.
         proxy.Retarget(older.Port);
         await proxy.CutAsync(client);
-        await Eventually.TrueAsync(
-            "it is refused", () => log.Lines.Any(line => line.Text.Contains("older than what this session has seen", StringComparison.Ordinal)));
+        await Eventually.TrueAsync("it is refused", () =>
+            log.Lines.Any(line => line.Text.Contains("older than what this session has seen", StringComparison.Ordinal))
+        );
         proxy.Retarget(followers[1].Port);
 
         Assert.Equal(session, (await Eventually.CompletesAsync("the session goes on", client.ExistsAsync(_root)))?.EphemeralOwner);

@@ -7,12 +7,28 @@ namespace LockService.ZooKeeper.Tests;
 internal static class EveryRequest
 {
     private static readonly RequestKind[] s_kinds =
-        [
-            RequestKind.Create2, RequestKind.CreateContainer, RequestKind.CreateTtl, RequestKind.Delete, RequestKind.SetData, RequestKind.Multi,
-            RequestKind.Exists, RequestKind.GetData, RequestKind.GetChildren, RequestKind.Sync, RequestKind.GetEphemerals,
-            RequestKind.GetAcl, RequestKind.SetAcl, RequestKind.Reconfig, RequestKind.CheckWatches, RequestKind.RemoveWatches,
-            RequestKind.MultiRead, RequestKind.CountDescendants, RequestKind.AddWatch, RequestKind.WhoAmI,
-        ];
+    [
+        RequestKind.Create2,
+        RequestKind.CreateContainer,
+        RequestKind.CreateTtl,
+        RequestKind.Delete,
+        RequestKind.SetData,
+        RequestKind.Multi,
+        RequestKind.Exists,
+        RequestKind.GetData,
+        RequestKind.GetChildren,
+        RequestKind.Sync,
+        RequestKind.GetEphemerals,
+        RequestKind.GetAcl,
+        RequestKind.SetAcl,
+        RequestKind.Reconfig,
+        RequestKind.CheckWatches,
+        RequestKind.RemoveWatches,
+        RequestKind.MultiRead,
+        RequestKind.CountDescendants,
+        RequestKind.AddWatch,
+        RequestKind.WhoAmI,
+    ];
 
     /// <summary>All of them.</summary>
     public static TheoryData<RequestKind> Kinds => [.. s_kinds];
@@ -26,30 +42,31 @@ internal static class EveryRequest
         return all;
     }
 
-    internal static Task SendAsync(ZooKeeperClient client, RequestKind kind, string parent = "") => kind switch
-    {
-        RequestKind.Create2 => client.CreateAsync($"{parent}/new"),
-        RequestKind.CreateContainer => client.CreateAsync($"{parent}/new", mode: CreateMode.Container),
-        RequestKind.CreateTtl => client.CreateAsync($"{parent}/new", mode: CreateMode.PersistentWithTtl, ttl: TimeSpan.FromHours(1)),
-        RequestKind.Delete => client.DeleteAsync($"{parent}/there"),
-        RequestKind.SetData => client.SetDataAsync($"{parent}/there", default, 0),
-        RequestKind.Multi => client.CommitAsync(new Transaction().Create($"{parent}/new", default, CreateMode.Persistent)),
-        RequestKind.Exists => client.ExistsAsync($"{parent}/there"),
-        RequestKind.GetData => client.GetDataAsync($"{parent}/there"),
-        RequestKind.GetChildren => client.GetChildrenAsync($"{parent}/there"),
-        RequestKind.Sync => client.SyncAsync($"{parent}/there"),
-        RequestKind.GetEphemerals => client.GetEphemeralsAsync("/"),
-        RequestKind.GetAcl => client.GetAclAsync($"{parent}/there"),
-        RequestKind.SetAcl => client.SetAclAsync($"{parent}/there", Acl.Open, 0),
-        RequestKind.Reconfig => client.ReconfigureAsync([], [9]),
-        RequestKind.CheckWatches => client.HasWatchAsync($"{parent}/there"),
-        RequestKind.RemoveWatches => RemoveWatchAsync(client, $"{parent}/there"),
-        RequestKind.MultiRead => client.ReadAsync(new ReadBatch().GetData($"{parent}/there")),
-        RequestKind.CountDescendants => client.CountDescendantsAsync($"{parent}/there"),
-        RequestKind.AddWatch => client.AddWatchAsync($"{parent}/there", WatchScope.Subtree),
-        RequestKind.WhoAmI => client.WhoAmIAsync(),
-        _ => throw new ArgumentOutOfRangeException(nameof(kind)),
-    };
+    internal static Task SendAsync(ZooKeeperClient client, RequestKind kind, string parent = "") =>
+        kind switch
+        {
+            RequestKind.Create2 => client.CreateAsync($"{parent}/new"),
+            RequestKind.CreateContainer => client.CreateAsync($"{parent}/new", mode: CreateMode.Container),
+            RequestKind.CreateTtl => client.CreateAsync($"{parent}/new", mode: CreateMode.PersistentWithTtl, ttl: TimeSpan.FromHours(1)),
+            RequestKind.Delete => client.DeleteAsync($"{parent}/there"),
+            RequestKind.SetData => client.SetDataAsync($"{parent}/there", default, 0),
+            RequestKind.Multi => client.CommitAsync(new Transaction().Create($"{parent}/new", default, CreateMode.Persistent)),
+            RequestKind.Exists => client.ExistsAsync($"{parent}/there"),
+            RequestKind.GetData => client.GetDataAsync($"{parent}/there"),
+            RequestKind.GetChildren => client.GetChildrenAsync($"{parent}/there"),
+            RequestKind.Sync => client.SyncAsync($"{parent}/there"),
+            RequestKind.GetEphemerals => client.GetEphemeralsAsync("/"),
+            RequestKind.GetAcl => client.GetAclAsync($"{parent}/there"),
+            RequestKind.SetAcl => client.SetAclAsync($"{parent}/there", Acl.Open, 0),
+            RequestKind.Reconfig => client.ReconfigureAsync([], [9]),
+            RequestKind.CheckWatches => client.HasWatchAsync($"{parent}/there"),
+            RequestKind.RemoveWatches => RemoveWatchAsync(client, $"{parent}/there"),
+            RequestKind.MultiRead => client.ReadAsync(new ReadBatch().GetData($"{parent}/there")),
+            RequestKind.CountDescendants => client.CountDescendantsAsync($"{parent}/there"),
+            RequestKind.AddWatch => client.AddWatchAsync($"{parent}/there", WatchScope.Subtree),
+            RequestKind.WhoAmI => client.WhoAmIAsync(),
+            _ => throw new ArgumentOutOfRangeException(nameof(kind)),
+        };
 
     /// <summary>As <see cref="SendAsync"/>; a server that is not part of an ensemble refuses to change one, which is an answer too.</summary>
     internal static async Task AnsweredAsync(ZooKeeperClient client, RequestKind kind, string parent)

@@ -42,14 +42,21 @@ public sealed class FaultTests(ApacheFixture zookeeper)
     public async Task N5_Replies_of_every_kind_may_come_in_one_segment()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy) with { SessionTimeout = TimeSpan.FromMinutes(1) });
+        await using var client = new ZooKeeperClient(
+            await zookeeper.NewOptionsAsync(proxy) with
+            {
+                SessionTimeout = TimeSpan.FromMinutes(1),
+            }
+        );
         IReadOnlyList<(RequestKind Kind, string Parent)> all = await EveryRequest.PrepareAsync(client);
 
         // The removal of a watch is two requests, of which the second is answered by itself.
         all = [.. all.Where(one => one.Kind != RequestKind.RemoveWatches)];
         proxy.Coalesce(all.Count);
         await Eventually.CompletesAsync(
-            "all are answered", Task.WhenAll(all.Select(one => EveryRequest.AnsweredAsync(client, one.Kind, one.Parent))));
+            "all are answered",
+            Task.WhenAll(all.Select(one => EveryRequest.AnsweredAsync(client, one.Kind, one.Parent)))
+        );
         proxy.Coalesce(1);
 
         await Task.WhenAll(all.Select(one => EveryRequest.AssertDoneAsync(client, one.Kind, done: true, one.Parent)));

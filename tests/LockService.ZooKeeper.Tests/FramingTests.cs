@@ -28,12 +28,19 @@ public sealed class FramingTests(ApacheFixture zookeeper)
     public async Task A_hundred_replies_may_come_in_one_segment()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy) with { SessionTimeout = TimeSpan.FromMinutes(1) });
+        await using var client = new ZooKeeperClient(
+            await zookeeper.NewOptionsAsync(proxy) with
+            {
+                SessionTimeout = TimeSpan.FromMinutes(1),
+            }
+        );
         await client.WhenConnectedAsync();
         proxy.Coalesce(100);
 
         CreatedNode[] created = await Eventually.CompletesAsync(
-            "all replies are read", Task.WhenAll(Enumerable.Range(0, 100).Select(i => client.CreateAsync($"/n{i}", new byte[i]))));
+            "all replies are read",
+            Task.WhenAll(Enumerable.Range(0, 100).Select(i => client.CreateAsync($"/n{i}", new byte[i])))
+        );
 
         proxy.Coalesce(1);
         Assert.Equal(Enumerable.Range(0, 100).Select(i => $"/n{i}"), created.Select(node => node.Path));

@@ -36,7 +36,10 @@ public sealed class InteroperationTests(ApacheFixture zookeeper)
         await client.CreateAsync("/changed");
         await kazoo.EvaluateAsync("zk.set_acls('/changed', [make_acl('ip', '127.0.0.1', all=True)]).aversion");
 
-        Assert.Equal("[17, \"world\", \"anyone\"]", (await kazoo.EvaluateAsync("(lambda a: [a.perms, a.id.scheme, a.id.id])(zk.get_acls('/ours')[0][0])")).GetRawText());
+        Assert.Equal(
+            "[17, \"world\", \"anyone\"]",
+            (await kazoo.EvaluateAsync("(lambda a: [a.perms, a.id.scheme, a.id.id])(zk.get_acls('/ours')[0][0])")).GetRawText()
+        );
         Assert.Equal([new Acl(Permissions.Read | Permissions.Create, "world", "anyone")], (await client.GetAclAsync("/theirs"))?.Entries);
         Assert.Equal([new Acl(Permissions.All, "ip", "127.0.0.1")], (await client.GetAclAsync("/changed"))?.Entries);
     }
@@ -77,10 +80,17 @@ public sealed class InteroperationTests(ApacheFixture zookeeper)
         await kazoo.EvaluateAsync("zk.set('/n', b'x').version");
         await kazoo.EvaluateAsync("zk.create('/n/c')");
 
-        Assert.Equal(new WatchEvent(WatchEventType.NodeDataChanged, "/n"), await Eventually.CompletesAsync("our watch fires", data!.Watch.Changed));
+        Assert.Equal(
+            new WatchEvent(WatchEventType.NodeDataChanged, "/n"),
+            await Eventually.CompletesAsync("our watch fires", data!.Watch.Changed)
+        );
         await events.ExpectAsync(
-            (WatchEventType.NodeCreated, "/m"), (WatchEventType.NodeDataChanged, "/n"), (WatchEventType.NodeCreated, "/n/c"));
-        await Eventually.TrueAsync(
-            "kazoo's watch fires", async () => (await kazoo.EvaluateAsync("seen")).GetRawText() == "[[\"CREATED\", \"/m\"]]");
+            (WatchEventType.NodeCreated, "/m"),
+            (WatchEventType.NodeDataChanged, "/n"),
+            (WatchEventType.NodeCreated, "/n/c")
+        );
+        await Eventually.TrueAsync("kazoo's watch fires", async () =>
+            (await kazoo.EvaluateAsync("seen")).GetRawText() == "[[\"CREATED\", \"/m\"]]"
+        );
     }
 }

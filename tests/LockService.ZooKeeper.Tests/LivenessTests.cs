@@ -54,11 +54,17 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
     public async Task An_idle_session_is_kept_by_pings_alone()
     {
         using ZooKeeperProxy proxy = zookeeper.NewProxy();
-        await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync(proxy) with { SessionTimeout = TimeSpan.FromSeconds(4) });
+        await using var client = new ZooKeeperClient(
+            await zookeeper.NewOptionsAsync(proxy) with
+            {
+                SessionTimeout = TimeSpan.FromSeconds(4),
+            }
+        );
         await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
 
-        await Eventually.TrueAsync(
-            "pings of two session timeouts have passed", () => proxy.Requests.Count(request => request.Kind == RequestKind.Ping) >= 6);
+        await Eventually.TrueAsync("pings of two session timeouts have passed", () =>
+            proxy.Requests.Count(request => request.Kind == RequestKind.Ping) >= 6
+        );
 
         Assert.NotNull(await client.ExistsAsync("/e"));
         Assert.Single(proxy.Connects);
@@ -74,8 +80,9 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
         await client.SyncAsync("/");
         TimeSpan certain = TimeProvider.System.GetElapsedTime(before, client.AliveUntil);
         Assert.InRange(certain, client.SessionTimeout, client.SessionTimeout + TimeProvider.System.GetElapsedTime(before));
-        await Eventually.TrueAsync(
-            "a ping moves it", () => TimeProvider.System.GetElapsedTime(before, client.AliveUntil) > client.SessionTimeout + TimeSpan.FromSeconds(1));
+        await Eventually.TrueAsync("a ping moves it", () =>
+            TimeProvider.System.GetElapsedTime(before, client.AliveUntil) > client.SessionTimeout + TimeSpan.FromSeconds(1)
+        );
 
         proxy.Stall(ProxyDirections.ToClient);
         long stalled = TimeProvider.System.GetTimestamp();
@@ -83,7 +90,10 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
         Task waiting = client.SyncAsync("/");
         SessionStatus lost = await Eventually.CompletesAsync("the silence is noticed", next);
 
-        Assert.True(TimeProvider.System.GetElapsedTime(stalled, client.AliveUntil) <= client.SessionTimeout, "what is unanswered proves nothing");
+        Assert.True(
+            TimeProvider.System.GetElapsedTime(stalled, client.AliveUntil) <= client.SessionTimeout,
+            "what is unanswered proves nothing"
+        );
         Assert.True(TimeProvider.System.GetElapsedTime(lost.Since) > client.SessionTimeout / 3, "what was unanswered counts");
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
     }
@@ -107,7 +117,11 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
     public async Task A_frozen_server_loses_its_client_but_not_the_session()
     {
         await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
-        var options = new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString), SessionTimeout = TimeSpan.FromSeconds(4) };
+        var options = new ZooKeeperOptions
+        {
+            Servers = ConnectString.Parse(server.ConnectString),
+            SessionTimeout = TimeSpan.FromSeconds(4),
+        };
         await using var client = new ZooKeeperClient(options);
         await client.CreateAsync("/e", mode: CreateMode.Ephemeral);
         long session = client.SessionId;
@@ -148,7 +162,12 @@ public sealed class LivenessTests(ApacheFixture zookeeper)
 
         await Task.WhenAll(blockedWatch, blockedReply);
 
-        Task BlockedBy(Task task) => task.ContinueWith(
-            _ => release.Wait(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        Task BlockedBy(Task task) =>
+            task.ContinueWith(
+                _ => release.Wait(),
+                CancellationToken.None,
+                TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default
+            );
     }
 }

@@ -70,7 +70,10 @@ public sealed class OperationTests(ApacheFixture zookeeper)
     [Fact]
     public async Task A_container_is_collected_after_its_last_child_is_gone()
     {
-        var options = new ZooKeeperServerOptions { SystemProperties = new Dictionary<string, string> { ["znode.container.checkIntervalMs"] = "100" } };
+        var options = new ZooKeeperServerOptions
+        {
+            SystemProperties = new Dictionary<string, string> { ["znode.container.checkIntervalMs"] = "100" },
+        };
         await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(options);
         await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString) });
         await client.CreateAsync("/c", mode: CreateMode.Container);
@@ -103,7 +106,9 @@ public sealed class OperationTests(ApacheFixture zookeeper)
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
 
         await Assert.ThrowsAsync<ArgumentNullException>(() => client.CreateAsync("/n", acl: [null!]));
-        Assert.Throws<ArgumentNullException>(() => new Transaction().Create("/n", default, CreateMode.Persistent, [new Acl(Permissions.All, null!, "x")]));
+        Assert.Throws<ArgumentNullException>(() =>
+            new Transaction().Create("/n", default, CreateMode.Persistent, [new Acl(Permissions.All, null!, "x")])
+        );
         Assert.Null(await client.ExistsAsync("/n"));
     }
 

@@ -21,7 +21,11 @@ public sealed class OutcomeTests(ApacheFixture zookeeper)
         Assert.Equal(RequestOutcome.Unknown, unknown.Outcome);
         await dropped;
         await client.SyncAsync("/there");
-        Assert.Single(proxy.Requests, request => request.Kind == kind && (kind != RequestKind.Create2 || request.Xid > 1) && (kind != RequestKind.Sync || request.Connection == 1));
+        Assert.Single(proxy.Requests, request =>
+            request.Kind == kind
+            && (kind != RequestKind.Create2 || request.Xid > 1)
+            && (kind != RequestKind.Sync || request.Connection == 1)
+        );
         await EveryRequest.AssertDoneAsync(client, kind, done: true);
         Assert.False(await client.HasWatchAsync("/there"));
     }
@@ -54,7 +58,9 @@ public sealed class OutcomeTests(ApacheFixture zookeeper)
         await Task.WhenAll(creations.Select(creation => creation.ContinueWith(_ => { }, TaskScheduler.Default)));
 
         Assert.All(creations[..49], creation => Assert.True(creation.IsCompletedSuccessfully));
-        Assert.All(creations.Where(creation => creation.IsFaulted), creation => Assert.IsType<OutcomeUnknownException>(creation.Exception?.InnerException));
+        Assert.All(creations.Where(creation => creation.IsFaulted), creation =>
+            Assert.IsType<OutcomeUnknownException>(creation.Exception?.InnerException)
+        );
         Assert.True(creations[49].IsFaulted);
         int[] created = [.. proxy.Requests.Where(request => request.Kind == RequestKind.Create2).Select(request => request.Xid)];
         Assert.Equal(created.Distinct().Count(), created.Length);

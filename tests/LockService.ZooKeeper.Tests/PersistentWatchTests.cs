@@ -28,7 +28,8 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
             (WatchEventType.NodeChildrenChanged, "/n"),
             (WatchEventType.NodeChildrenChanged, "/n"),
             (WatchEventType.NodeDeleted, "/n"),
-            (WatchEventType.NodeCreated, "/n"));
+            (WatchEventType.NodeCreated, "/n")
+        );
     }
 
     [Fact]
@@ -53,7 +54,8 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
             (WatchEventType.NodeCreated, "/n/c/d"),
             (WatchEventType.NodeDataChanged, "/n/c/d"),
             (WatchEventType.NodeDeleted, "/n/c/d"),
-            (WatchEventType.NodeDeleted, "/n/c"));
+            (WatchEventType.NodeDeleted, "/n/c")
+        );
     }
 
     [Fact]
@@ -100,7 +102,14 @@ public sealed class PersistentWatchTests(ApacheFixture zookeeper)
         await using var events = new EventReader(watch);
         proxy.Refuse();
         await proxy.CutAsync(client);
-        await using (var other = new ZooKeeperClient(options with { Servers = ConnectString.Parse(zookeeper.Server.ConnectString + options.Servers.Chroot) }))
+        await using (
+            var other = new ZooKeeperClient(
+                options with
+                {
+                    Servers = ConnectString.Parse(zookeeper.Server.ConnectString + options.Servers.Chroot),
+                }
+            )
+        )
         {
             await other.SetDataAsync("/n", default, -1);
         }

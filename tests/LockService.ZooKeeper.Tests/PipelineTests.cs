@@ -13,7 +13,10 @@ public sealed class PipelineTests(ApacheFixture zookeeper)
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync() with { MaxInFlight = 100 });
         await client.CreateAsync("/n");
 
-        Task<CreatedNode>[] requests = [.. Enumerable.Range(0, 5_000).Select(_ => client.CreateAsync("/n/s-", mode: CreateMode.PersistentSequential))];
+        Task<CreatedNode>[] requests =
+        [
+            .. Enumerable.Range(0, 5_000).Select(_ => client.CreateAsync("/n/s-", mode: CreateMode.PersistentSequential)),
+        ];
         CreatedNode[] created = await Task.WhenAll(requests);
 
         Assert.Equal(Enumerable.Range(0, 5_000).Select(i => $"/n/s-{i:D10}"), created.Select(node => node.Path));
@@ -99,7 +102,9 @@ public sealed class PipelineTests(ApacheFixture zookeeper)
         int room = limit - 20 - client.ServerPath("/n").Length;
 
         await client.SetDataAsync("/n", new byte[room], -1);
-        RequestTooLargeException refused = await Assert.ThrowsAsync<RequestTooLargeException>(() => client.SetDataAsync("/n", new byte[room + 1], -1));
+        RequestTooLargeException refused = await Assert.ThrowsAsync<RequestTooLargeException>(() =>
+            client.SetDataAsync("/n", new byte[room + 1], -1)
+        );
 
         Assert.Equal(RequestOutcome.NotSent, refused.Outcome);
         Assert.Equal(room, (await client.ExistsAsync("/n"))?.DataLength);
@@ -113,7 +118,9 @@ public sealed class PipelineTests(ApacheFixture zookeeper)
         byte[] huge = GC.AllocateUninitializedArray<byte>(1_100_000_000);
 
         await Assert.ThrowsAsync<RequestTooLargeException>(() => client.CreateAsync("/n", huge));
-        await Assert.ThrowsAsync<RequestTooLargeException>(() => client.CommitAsync(new Transaction().SetData("/n", huge, 0).SetData("/n", huge, 0)));
+        await Assert.ThrowsAsync<RequestTooLargeException>(() =>
+            client.CommitAsync(new Transaction().SetData("/n", huge, 0).SetData("/n", huge, 0))
+        );
 
         Assert.Null(await client.ExistsAsync("/n"));
     }

@@ -16,8 +16,9 @@ public sealed class ReadBatchTests(ApacheFixture zookeeper)
         await client.CreateAsync("/n/c");
         await client.CreateAsync("/closed", acl: [new Acl(Permissions.Delete, "world", "anyone")]);
 
-        ReadBatchResult result = await client.ReadAsync(new ReadBatch()
-            .GetData("/n").GetChildren("/n").GetData("/no").GetChildren("/no").GetData("/closed").GetChildren("/"));
+        ReadBatchResult result = await client.ReadAsync(
+            new ReadBatch().GetData("/n").GetChildren("/n").GetData("/no").GetChildren("/no").GetData("/closed").GetChildren("/")
+        );
 
         Assert.Equal(6, result.Count);
         Assert.Equal(s_data, result.Data(0)?.Data.ToArray());

@@ -61,10 +61,9 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
         await client.CreateAsync("/jobs");
         await client.CreateAsync("/draft");
 
-        TransactionResult result = await client.CommitAsync(new Transaction()
-            .Check("/config", 1)
-            .Create("/jobs/job-", "work"u8.ToArray(), CreateMode.PersistentSequential)
-            .Delete("/draft"));
+        TransactionResult result = await client.CommitAsync(
+            new Transaction().Check("/config", 1).Create("/jobs/job-", "work"u8.ToArray(), CreateMode.PersistentSequential).Delete("/draft")
+        );
 
         string? job = result.Committed ? result.Parts[1].Path : null;
 
@@ -149,7 +148,10 @@ public sealed class ReadmeTests(ApacheFixture zookeeper)
         string readme = await File.ReadAllTextAsync(Repository.File("src/LockService.ZooKeeper/README.md"));
         string tests = Flush(await File.ReadAllTextAsync(Repository.File("tests/LockService.ZooKeeper.Tests/ReadmeTests.cs")));
 
-        string[] examples = [.. Regex.Matches(readme, "```csharp\n(.*?)```", RegexOptions.Singleline).Select(block => Flush(block.Groups[1].Value))];
+        string[] examples =
+        [
+            .. Regex.Matches(readme, "```csharp\n(.*?)```", RegexOptions.Singleline).Select(block => Flush(block.Groups[1].Value)),
+        ];
 
         Assert.Equal(5, examples.Length);
         Assert.All(examples, example => Assert.Contains(example, tests, StringComparison.Ordinal));

@@ -17,20 +17,22 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
     {
         await File.WriteAllTextAsync(Path.Combine(_data, "myid"), "1");
         _self = $"127.0.0.1:{FreePort.Next()}:{FreePort.Next()}:participant";
-        _server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions
-        {
-            Config = new Dictionary<string, string>
+        _server = await ZooKeeperServer.StartNewAsync(
+            new ZooKeeperServerOptions
             {
-                ["dataDir"] = _data,
-                ["server.1"] = _self,
-                ["initLimit"] = "10",
-                ["syncLimit"] = "5",
-                ["reconfigEnabled"] = "true",
-                ["standaloneEnabled"] = "false",
-            },
-            // Only a superuser may write the configuration otherwise.
-            SystemProperties = new Dictionary<string, string> { ["zookeeper.skipACL"] = "yes" },
-        });
+                Config = new Dictionary<string, string>
+                {
+                    ["dataDir"] = _data,
+                    ["server.1"] = _self,
+                    ["initLimit"] = "10",
+                    ["syncLimit"] = "5",
+                    ["reconfigEnabled"] = "true",
+                    ["standaloneEnabled"] = "false",
+                },
+                // Only a superuser may write the configuration otherwise.
+                SystemProperties = new Dictionary<string, string> { ["zookeeper.skipACL"] = "yes" },
+            }
+        );
     }
 
     public async Task DisposeAsync()
@@ -44,7 +46,9 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
     {
         await using var root = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString) });
         await root.CreateAsync("/chroot");
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString + "/chroot") });
+        await using var client = new ZooKeeperClient(
+            new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString + "/chroot") }
+        );
         Watched<NodeData>? before = await client.WatchConfigAsync();
         string observer = $"server.2=127.0.0.1:{FreePort.Next()}:{FreePort.Next()}:observer;127.0.0.1:{FreePort.Next()}";
 
@@ -80,18 +84,22 @@ public sealed partial class ReconfigurationTests : IAsyncLifetime
     [InlineData("server.1=zk1:2888:3888:participant;0.0.0.0:2181", "zk1:2181")]
     [InlineData("server.1=zk1:2888:3888:observer;2182", "zk1:2182")]
     [InlineData("server.1=[fd00::1]:2888:3888:participant;[0:0:0:0:0:0:0:0]:2181", "[fd00::1]:2181")]
-    [InlineData("server.1=a:2888:3888|b:2888:3888:participant;c:2181\nserver.2=zk2:2888:3888:participant;[::1]:2183\nversion=0", "c:2181,[::1]:2183")]
+    [InlineData(
+        "server.1=a:2888:3888|b:2888:3888:participant;c:2181\nserver.2=zk2:2888:3888:participant;[::1]:2183\nversion=0",
+        "c:2181,[::1]:2183"
+    )]
     [InlineData("server.1=zk1:2888:3888:participant\nversion=100000000", "")]
     [InlineData("", "")]
-    public void The_servers_for_clients_are_found_in_a_configuration(string config, string expected) => Assert.Equal(
-        expected, string.Join(',', EnsembleOperations.ServersIn(new NodeData(Encoding.UTF8.GetBytes(config), default))));
+    public void The_servers_for_clients_are_found_in_a_configuration(string config, string expected) =>
+        Assert.Equal(expected, string.Join(',', EnsembleOperations.ServersIn(new NodeData(Encoding.UTF8.GetBytes(config), default))));
 
     private static string Text(NodeData config) => Encoding.UTF8.GetString(config.Data.Span);
 
     private static string Line(NodeData config, string name) =>
         Text(config).Split('\n').Single(line => line.StartsWith(name + "=", StringComparison.Ordinal));
 
-    private static long Id(NodeData config) => long.Parse(Version().Match(Text(config)).Groups[1].Value, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+    private static long Id(NodeData config) =>
+        long.Parse(Version().Match(Text(config)).Groups[1].Value, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 
     [GeneratedRegex("version=([0-9a-f]+)")]
     private static partial Regex Version();

@@ -9,16 +9,19 @@ public sealed class RestrictedServerTests : IAsyncLifetime
 {
     private ZooKeeperServer _server = null!;
 
-    public async Task InitializeAsync() => _server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions
-    {
-        Config = new Dictionary<string, string> { ["reconfigEnabled"] = "true" },
-        SystemProperties = new Dictionary<string, string>
-        {
-            ["zookeeper.extendedTypesEnabled"] = "false",
-            ["zookeeper.enforceQuota"] = "true",
-            ["zookeeper.skipACL"] = "yes",
-        },
-    });
+    public async Task InitializeAsync() =>
+        _server = await ZooKeeperServer.StartNewAsync(
+            new ZooKeeperServerOptions
+            {
+                Config = new Dictionary<string, string> { ["reconfigEnabled"] = "true" },
+                SystemProperties = new Dictionary<string, string>
+                {
+                    ["zookeeper.extendedTypesEnabled"] = "false",
+                    ["zookeeper.enforceQuota"] = "true",
+                    ["zookeeper.skipACL"] = "yes",
+                },
+            }
+        );
 
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
@@ -28,11 +31,17 @@ public sealed class RestrictedServerTests : IAsyncLifetime
         await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_server.ConnectString) });
         await client.CreateAsync("/full");
         await client.CreateAsync("/zookeeper/quota/full");
-        await client.CreateAsync("/zookeeper/quota/full/zookeeper_limits", Encoding.ASCII.GetBytes("count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=1"));
+        await client.CreateAsync(
+            "/zookeeper/quota/full/zookeeper_limits",
+            Encoding.ASCII.GetBytes("count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=1")
+        );
         await client.CreateAsync("/zookeeper/quota/full/zookeeper_stats", Encoding.ASCII.GetBytes("count=1,bytes=0"));
 
         await Refused.WithAsync(
-            ErrorCode.Unimplemented, "/t", client.CreateAsync("/t", mode: CreateMode.PersistentWithTtl, ttl: TimeSpan.FromHours(1)));
+            ErrorCode.Unimplemented,
+            "/t",
+            client.CreateAsync("/t", mode: CreateMode.PersistentWithTtl, ttl: TimeSpan.FromHours(1))
+        );
         await Refused.WithAsync(ErrorCode.QuotaExceeded, "/full/n", client.CreateAsync("/full/n"));
         await Refused.WithAsync(ErrorCode.Unimplemented, EnsembleOperations.ConfigPath, client.ReconfigureAsync([], [2]));
         await Refused.WithAsync(ErrorCode.BadArguments, "/", client.DeleteAsync("/"));

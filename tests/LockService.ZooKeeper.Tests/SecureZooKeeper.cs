@@ -43,7 +43,8 @@ public sealed class SecureZooKeeperFixture : IAsyncLifetime
     }
 
     /// <summary>Options for a port of this machine, by the name that the server's certificate has.</summary>
-    public static ZooKeeperOptions OptionsFor(int port, TlsOptions? tls) => new() { Servers = ConnectString.Parse($"localhost:{port}"), Tls = tls };
+    public static ZooKeeperOptions OptionsFor(int port, TlsOptions? tls) =>
+        new() { Servers = ConnectString.Parse($"localhost:{port}"), Tls = tls };
 
     public ZooKeeperOptions SecureOptions() => OptionsFor(Server.SecurePort, Tls);
 

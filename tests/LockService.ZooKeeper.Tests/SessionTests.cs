@@ -224,9 +224,10 @@ public sealed class SessionTests(ApacheFixture zookeeper)
         Assert.Equal(TimeSpan.FromSeconds(60), client.SessionTimeout);
     }
 
-    private static Func<byte[], byte[]> WithError(ErrorCode code) => reply =>
-    {
-        BinaryPrimitives.WriteInt32BigEndian(reply.AsSpan(12), (int)code);
-        return reply[..16];
-    };
+    private static Func<byte[], byte[]> WithError(ErrorCode code) =>
+        reply =>
+        {
+            BinaryPrimitives.WriteInt32BigEndian(reply.AsSpan(12), (int)code);
+            return reply[..16];
+        };
 }

@@ -24,11 +24,18 @@ public sealed class StarvationTests
         long session = client.SessionId;
         using var release = new ManualResetEventSlim();
         int blocked = 0;
-        Task[] blockers = [.. Enumerable.Range(0, 200).Select(_ => Task.Run(() =>
-        {
-            Interlocked.Increment(ref blocked);
-            release.Wait();
-        }))];
+        Task[] blockers =
+        [
+            .. Enumerable
+                .Range(0, 200)
+                .Select(_ =>
+                    Task.Run(() =>
+                    {
+                        Interlocked.Increment(ref blocked);
+                        release.Wait();
+                    })
+                ),
+        ];
         // On this thread, since the pool could not be asked: three session timeouts of pings, and a reconnect in between.
         Assert.True(SpinWait.SpinUntil(() => Pings(proxy) >= 5, TimeSpan.FromSeconds(30)), "pings go on");
         proxy.Cut();

@@ -23,8 +23,12 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
         TransactionResult refused = await client.CommitAsync(new Transaction().Check("/missing", 3));
 
         Assert.False(refused.Committed);
-        Assert.Contains(meter.Of("zookeeper.client.request.duration"), m => m.Value is > 0 and < 60 && m.Tags == "operation=Create2,outcome=Done");
-        Assert.Contains(meter.Of("zookeeper.client.request.duration"), m => m.Tags == "operation=Create2,outcome=Refused,error.type=NodeExists");
+        Assert.Contains(meter.Of("zookeeper.client.request.duration"), m =>
+            m.Value is > 0 and < 60 && m.Tags == "operation=Create2,outcome=Done"
+        );
+        Assert.Contains(meter.Of("zookeeper.client.request.duration"), m =>
+            m.Tags == "operation=Create2,outcome=Refused,error.type=NodeExists"
+        );
         Assert.Contains(meter.Of("zookeeper.client.request.duration"), m => m.Tags == "operation=Multi,outcome=Refused,error.type=NoNode");
     }
 
@@ -41,8 +45,9 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.GetAclAsync("/"));
         await client.SyncAsync("/");
 
-        Assert.Contains(
-            meter.Of("zookeeper.client.request.duration"), m => m.Tags == "operation=GetAcl,outcome=Unknown,error.type=OutcomeUnknownException");
+        Assert.Contains(meter.Of("zookeeper.client.request.duration"), m =>
+            m.Tags == "operation=GetAcl,outcome=Unknown,error.type=OutcomeUnknownException"
+        );
         Assert.Equal(reconnects + 1, meter.Observe("zookeeper.client.reconnects"));
     }
 
@@ -122,7 +127,8 @@ public sealed class TelemetryTests(ApacheFixture zookeeper)
 
         public void Dispose() => _listener.Dispose();
 
-        internal (string Instrument, double Value, string Tags)[] Of(string instrument) => [.. _measurements.Where(m => m.Instrument == instrument)];
+        internal (string Instrument, double Value, string Tags)[] Of(string instrument) =>
+            [.. _measurements.Where(m => m.Instrument == instrument)];
 
         /// <summary>The present value of an instrument that has to be asked.</summary>
         internal double Observe(string instrument, string tags = "")

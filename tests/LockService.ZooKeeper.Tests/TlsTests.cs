@@ -34,7 +34,9 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         string path = zookeeper.NewPath();
 
         await Eventually.CompletesAsync(
-            "the node is created", client.CreateAsync(path, acl: [new Acl(Permissions.All, "x509", "CN=tester")]));
+            "the node is created",
+            client.CreateAsync(path, acl: [new Acl(Permissions.All, "x509", "CN=tester")])
+        );
 
         Assert.NotNull(await client.GetDataAsync(path));
         Assert.Contains(new ClientIdentity("x509", "CN=tester"), await client.WhoAmIAsync());
@@ -68,7 +70,10 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     [Fact]
     public async Task An_address_is_verified_like_a_name()
     {
-        ZooKeeperOptions options = zookeeper.SecureOptions() with { Servers = ConnectString.Parse($"127.0.0.1:{zookeeper.Server.SecurePort}") };
+        ZooKeeperOptions options = zookeeper.SecureOptions() with
+        {
+            Servers = ConnectString.Parse($"127.0.0.1:{zookeeper.Server.SecurePort}"),
+        };
         await using var client = new ZooKeeperClient(options);
 
         await Eventually.CompletesAsync("the client is connected", client.WhenConnectedAsync());
@@ -145,8 +150,9 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         gone.Dispose();
         await proxy.CutAsync(client);
 
-        await Eventually.TrueAsync(
-            "it is told", () => client.Status.Failure?.StartsWith("TLS with 'localhost' failed", StringComparison.Ordinal) ?? false);
+        await Eventually.TrueAsync("it is told", () =>
+            client.Status.Failure?.StartsWith("TLS with 'localhost' failed", StringComparison.Ordinal) ?? false
+        );
         Assert.Equal(SessionState.Connecting, client.Status.State);
     }
 
@@ -204,7 +210,12 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         };
         await using var client = new ZooKeeperClient(options);
         await Eventually.CompletesAsync("the other server is found", client.WhenConnectedAsync());
-        var stuck = new ZooKeeperClient(SecureZooKeeperFixture.OptionsFor(silent, zookeeper.Tls) with { SessionTimeout = TimeSpan.FromMinutes(10) });
+        var stuck = new ZooKeeperClient(
+            SecureZooKeeperFixture.OptionsFor(silent, zookeeper.Tls) with
+            {
+                SessionTimeout = TimeSpan.FromMinutes(10),
+            }
+        );
         await Eventually.TrueAsync("it is connecting", listener.Pending);
 
         await Eventually.CompletesAsync("it is closed", stuck.DisposeAsync().AsTask(), TimeSpan.FromSeconds(10));
@@ -216,7 +227,10 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
         using ZooKeeperProxy proxy = new(zookeeper.Server.Port);
         using X509Certificate2 certificate = zookeeper.Authority.IssueServer();
         using var front = new TlsFront(PortOf(proxy), certificate, SslProtocols.Tls13);
-        ZooKeeperOptions options = SecureZooKeeperFixture.OptionsFor(front.Port, zookeeper.Tls) with { SessionTimeout = TimeSpan.FromSeconds(3) };
+        ZooKeeperOptions options = SecureZooKeeperFixture.OptionsFor(front.Port, zookeeper.Tls) with
+        {
+            SessionTimeout = TimeSpan.FromSeconds(3),
+        };
         await using var client = new ZooKeeperClient(options);
         await Eventually.CompletesAsync("the client is connected", client.WhenConnectedAsync());
         Task<SessionStatus> next = client.Status.Next;
@@ -228,8 +242,10 @@ public sealed class TlsTests(SecureZooKeeperFixture zookeeper)
     }
 
     [Fact]
-    public void Versions_with_known_holes_are_not_possible() => Assert.Throws<ArgumentOutOfRangeException>(() =>
-        new ZooKeeperClient(zookeeper.SecureOptions() with { Tls = zookeeper.Tls with { Protocols = SslProtocols.None } }));
+    public void Versions_with_known_holes_are_not_possible() =>
+        Assert.Throws<ArgumentOutOfRangeException>(() =>
+            new ZooKeeperClient(zookeeper.SecureOptions() with { Tls = zookeeper.Tls with { Protocols = SslProtocols.None } })
+        );
 
     private static int PortOf(ZooKeeperProxy proxy) => ConnectString.Parse(proxy.ConnectString).Servers[0].Port;
 

@@ -14,14 +14,16 @@ public sealed class TransactionTests(ApacheFixture zookeeper)
         await using var client = new ZooKeeperClient(await zookeeper.NewOptionsAsync());
         await client.CreateAsync("/marker");
 
-        TransactionResult result = await client.CommitAsync(new Transaction()
-            .SetData("/marker", s_data, 0)
-            .Create("/c", default, CreateMode.Container)
-            .Create("/c/n-", s_data, CreateMode.EphemeralSequential)
-            .Create("/t", default, CreateMode.PersistentWithTtl, ttl: TimeSpan.FromHours(1))
-            .Create("/gone", default, CreateMode.Persistent)
-            .Check("/gone", 0)
-            .Delete("/gone", 0));
+        TransactionResult result = await client.CommitAsync(
+            new Transaction()
+                .SetData("/marker", s_data, 0)
+                .Create("/c", default, CreateMode.Container)
+                .Create("/c/n-", s_data, CreateMode.EphemeralSequential)
+                .Create("/t", default, CreateMode.PersistentWithTtl, ttl: TimeSpan.FromHours(1))
+                .Create("/gone", default, CreateMode.Persistent)
+                .Check("/gone", 0)
+                .Delete("/gone", 0)
+        );
 
         Assert.True(result.Committed);
         Assert.Equal(-1, result.FailedIndex);

@@ -112,19 +112,22 @@ public sealed class WatchModeTests(ApacheFixture zookeeper)
 
     private static byte[] Throttled(byte[] reply) => [.. reply[..12], 0xff, 0xff, 0xff, 0x81];
 
-    private static Task ExpectAllAsync(EventReader events, WatchScope scope) => scope == WatchScope.Node
-        ? events.ExpectAsync(
-            (WatchEventType.NodeDataChanged, "/n"),
-            (WatchEventType.NodeChildrenChanged, "/n"),
-            (WatchEventType.NodeDataChanged, "/n"),
-            (WatchEventType.NodeChildrenChanged, "/n"),
-            (WatchEventType.NodeDeleted, "/n"))
-        : events.ExpectAsync(
-            (WatchEventType.NodeDataChanged, "/n"),
-            (WatchEventType.NodeCreated, "/n/c"),
-            (WatchEventType.NodeDataChanged, "/n"),
-            (WatchEventType.NodeDeleted, "/n/c"),
-            (WatchEventType.NodeDeleted, "/n"));
+    private static Task ExpectAllAsync(EventReader events, WatchScope scope) =>
+        scope == WatchScope.Node
+            ? events.ExpectAsync(
+                (WatchEventType.NodeDataChanged, "/n"),
+                (WatchEventType.NodeChildrenChanged, "/n"),
+                (WatchEventType.NodeDataChanged, "/n"),
+                (WatchEventType.NodeChildrenChanged, "/n"),
+                (WatchEventType.NodeDeleted, "/n")
+            )
+            : events.ExpectAsync(
+                (WatchEventType.NodeDataChanged, "/n"),
+                (WatchEventType.NodeCreated, "/n/c"),
+                (WatchEventType.NodeDataChanged, "/n"),
+                (WatchEventType.NodeDeleted, "/n/c"),
+                (WatchEventType.NodeDeleted, "/n")
+            );
 
     private static async Task AssertFires(WatchEventType expected, Watch watch) =>
         Assert.Equal(expected, (await Eventually.CompletesAsync($"the watch on {watch.Path} fires", watch.Changed)).Type);

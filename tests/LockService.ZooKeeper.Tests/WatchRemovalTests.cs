@@ -113,7 +113,10 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
         await client.CreateAsync("/n/c");
         await client.SetDataAsync("/n", default, -1);
 
-        Assert.Equal(WatchEventType.NodeChildrenChanged, (await Eventually.CompletesAsync("the children's watch fires", children.Changed)).Type);
+        Assert.Equal(
+            WatchEventType.NodeChildrenChanged,
+            (await Eventually.CompletesAsync("the children's watch fires", children.Changed)).Type
+        );
         Assert.Equal(WatchEventType.NodeDataChanged, (await Eventually.CompletesAsync("the data's watch fires", data.Changed)).Type);
     }
 
@@ -140,7 +143,6 @@ public sealed class WatchRemovalTests(ApacheFixture zookeeper)
         Assert.False(await client.HasWatchAsync("/n"));
     }
 
-    private static async Task<Watch> SetAsync(ZooKeeperClient client, WatcherType type) => type == WatcherType.Data
-        ? (await client.WatchDataAsync("/n"))!.Watch
-        : (await client.WatchChildrenAsync("/n"))!.Watch;
+    private static async Task<Watch> SetAsync(ZooKeeperClient client, WatcherType type) =>
+        type == WatcherType.Data ? (await client.WatchDataAsync("/n"))!.Watch : (await client.WatchChildrenAsync("/n"))!.Watch;
 }

@@ -13,7 +13,8 @@ internal sealed record AccessOptions
     public string? ClientAuthorityFile { get; init; }
 
     /// <summary>What needs no authentication. Default: the probes, the contract's document and the console's page.</summary>
-    public IReadOnlySet<PublicArea> Public { get; init; } = new HashSet<PublicArea> { PublicArea.Probes, PublicArea.Document, PublicArea.Console };
+    public IReadOnlySet<PublicArea> Public { get; init; } =
+        new HashSet<PublicArea> { PublicArea.Probes, PublicArea.Document, PublicArea.Console };
 
     /// <summary>Whether the service may be reached beyond this machine although it asks nobody who they are. Default: false.</summary>
     public bool Anonymous { get; init; }

@@ -42,8 +42,13 @@ internal static class AccessSetup
             authentication.AddCertificates(authority);
         }
 
-        builder.Services.AddAuthorizationBuilder().SetFallbackPolicy(
-            new AuthorizationPolicyBuilder().RequireAssertion(asked => AccessCheck.Admits((HttpContext)asked.Resource!, options)).Build());
+        builder
+            .Services.AddAuthorizationBuilder()
+            .SetFallbackPolicy(
+                new AuthorizationPolicyBuilder()
+                    .RequireAssertion(asked => AccessCheck.Admits((HttpContext)asked.Resource!, options))
+                    .Build()
+            );
     }
 
     /// <summary>Finds out who asks, and refuses nobody: what comes next counts what callers send, whoever they are.</summary>
@@ -71,10 +76,12 @@ internal static class AccessSetup
         }
 
         app.UseWhen(context => !AccessCheck.Admits(context, options), strangers => strangers.UseAuthorization());
-        app.Use((context, next) =>
-            context.Caller is { } caller && context.GetEndpoint()?.Metadata.GetMetadata<MayWait>() is not null
-                ? EndWithPermissionAsync(context, next, caller.Ended)
-                : next(context));
+        app.Use(
+            (context, next) =>
+                context.Caller is { } caller && context.GetEndpoint()?.Metadata.GetMetadata<MayWait>() is not null
+                    ? EndWithPermissionAsync(context, next, caller.Ended)
+                    : next(context)
+        );
     }
 
     /// <summary>Has a file read again and again while the service runs.</summary>
@@ -82,11 +89,22 @@ internal static class AccessSetup
     /// <param name="path">The file.</param>
     /// <param name="read">See <see cref="ReloadedFile{T}"/>.</param>
     /// <param name="key">Tells it apart if there are several with such content.</param>
-    internal static void AddReloadedFile<T>(this IServiceCollection services, string path, Func<byte[], T?, TimeProvider, T> read, string? key = null)
+    internal static void AddReloadedFile<T>(
+        this IServiceCollection services,
+        string path,
+        Func<byte[], T?, TimeProvider, T> read,
+        string? key = null
+    )
         where T : class
     {
-        services.AddKeyedSingleton(key, (provider, _) => new ReloadedFile<T>(
-            path, read, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<ReloadedFile<T>>>()));
+        services.AddKeyedSingleton(key, (provider, _) =>
+            new ReloadedFile<T>(
+                path,
+                read,
+                provider.GetRequiredService<TimeProvider>(),
+                provider.GetRequiredService<ILogger<ReloadedFile<T>>>()
+            )
+        );
         services.AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<ReloadedFile<T>>(key));
     }
 
@@ -107,8 +125,12 @@ internal static class AccessSetup
     {
         ReadOnlySpan<char> credential = KeyAuthentication.CredentialOf(context);
         return credential.IsEmpty
-            ? options.ClientAuthorityFile is not null && context.Connection.ClientCertificate is not null ? CertificateAuthentication.SchemeName : null
-            : options.Tokens is not null && credential.Count('.') == 2 ? TokenAuthentication.SchemeName : null;
+            ? options.ClientAuthorityFile is not null && context.Connection.ClientCertificate is not null
+                ? CertificateAuthentication.SchemeName
+                : null
+            : options.Tokens is not null && credential.Count('.') == 2
+                ? TokenAuthentication.SchemeName
+                : null;
     }
 
     /// <summary>Disconnects callers that still wait or follow events when their permission has ended. They come again, and are told why.</summary>

@@ -20,7 +20,10 @@ internal static class ApiKey
     {
         string id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(IdBytes));
         string secret = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(SecretBytes));
-        return ($"{id}.{secret}", new PrincipalKey { Id = id, Sha256 = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(secret))) });
+        return (
+            $"{id}.{secret}",
+            new PrincipalKey { Id = id, Sha256 = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(secret))) }
+        );
     }
 
     /// <summary>Splits a key into its id and its secret.</summary>

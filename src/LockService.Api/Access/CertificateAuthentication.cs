@@ -15,7 +15,9 @@ internal static class CertificateAuthentication
 
     internal static void AddCertificates(this AuthenticationBuilder authentication, string authorityFile)
     {
-        authentication.Services.AddReloadedFile<ClientAuthorities>(authorityFile, (file, before, _) => before?.File.AsSpan().SequenceEqual(file) is true ? before : ReadAuthorities(file));
+        authentication.Services.AddReloadedFile<ClientAuthorities>(authorityFile, (file, before, _) =>
+            before?.File.AsSpan().SequenceEqual(file) is true ? before : ReadAuthorities(file)
+        );
         authentication.Services.AddSingleton<IOptionsMonitor<CertificateAuthenticationOptions>, PresentOptions>();
         authentication.AddCertificate(SchemeName);
     }
@@ -40,7 +42,9 @@ internal static class CertificateAuthentication
             throw new FormatException(e.Message, e);
         }
 
-        return options.CustomTrustStore.Count > 0 ? new ClientAuthorities(file, options) : throw new FormatException("it has no certificate.");
+        return options.CustomTrustStore.Count > 0
+            ? new ClientAuthorities(file, options)
+            : throw new FormatException("it has no certificate.");
     }
 
     private static Task Accept(CertificateValidatedContext context)

@@ -17,7 +17,14 @@ internal readonly record struct CertificateName(CertificateNameKind Kind, string
     /// has neither. So nothing can be read in two ways.
     /// </summary>
     internal static CertificateName Parse(string text) =>
-        new(text.AsSpan().IndexOfAny('=', ':') is >= 0 and var mark ? text[mark] == '=' ? CertificateNameKind.Subject : CertificateNameKind.Uri : CertificateNameKind.HostName, text);
+        new(
+            text.AsSpan().IndexOfAny('=', ':') is >= 0 and var mark
+                ? text[mark] == '='
+                    ? CertificateNameKind.Subject
+                    : CertificateNameKind.Uri
+                : CertificateNameKind.HostName,
+            text
+        );
 
     /// <summary>The subject, then the alternative names that programs have (RFC 5280, 4.2.1.6), in their order.</summary>
     internal static IEnumerable<CertificateName> AllOf(X509Certificate2 certificate)
@@ -31,7 +38,10 @@ internal readonly record struct CertificateName(CertificateNameKind Kind, string
                 Asn1Tag tag = names.PeekTag();
                 if (tag == s_hostName || tag == s_uri)
                 {
-                    yield return new CertificateName(tag == s_uri ? CertificateNameKind.Uri : CertificateNameKind.HostName, names.ReadCharacterString(UniversalTagNumber.IA5String, tag));
+                    yield return new CertificateName(
+                        tag == s_uri ? CertificateNameKind.Uri : CertificateNameKind.HostName,
+                        names.ReadCharacterString(UniversalTagNumber.IA5String, tag)
+                    );
                 }
                 else
                 {

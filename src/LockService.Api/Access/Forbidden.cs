@@ -5,7 +5,11 @@ namespace LockService.Api.Access;
 
 /// <summary>403: the caller lacks a permission.</summary>
 internal sealed class Forbidden(Verb verb, string kind, string name)
-    : ProblemResult(ProblemKind.Forbidden, $"You lack the permission '{TextOf(verb, kind, name)}'.", new ForbiddenProblem { Missing = TextOf(verb, kind, name) })
+    : ProblemResult(
+        ProblemKind.Forbidden,
+        $"You lack the permission '{TextOf(verb, kind, name)}'.",
+        new ForbiddenProblem { Missing = TextOf(verb, kind, name) }
+    )
 {
     private static string TextOf(Verb verb, string kind, string name) => $"{verb.ToString().ToLowerInvariant()} {kind}/{name}";
 }

@@ -10,20 +10,28 @@ namespace LockService.Api.Access;
 /// Takes API keys, hands tokens and certificates on to the framework's own handlers, and answers 401 for all of them.
 /// </summary>
 internal sealed class KeyAuthentication(
-    IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory log, UrlEncoder encoder, ReloadedFile<KeyRing>? keys = null)
-    : AuthenticationHandler<AuthenticationSchemeOptions>(options, log, encoder)
+    IOptionsMonitor<AuthenticationSchemeOptions> options,
+    ILoggerFactory log,
+    UrlEncoder encoder,
+    ReloadedFile<KeyRing>? keys = null
+) : AuthenticationHandler<AuthenticationSchemeOptions>(options, log, encoder)
 {
     /// <summary>The name of this handler, and of the scheme in the header.</summary>
     internal const string SchemeName = "Bearer";
 
     private static readonly Task<AuthenticateResult> s_nothing = Task.FromResult(AuthenticateResult.NoResult());
-    private static readonly Task<AuthenticateResult> s_refused = Task.FromResult(AuthenticateResult.Fail("The key is unknown, wrong, or has expired."));
+    private static readonly Task<AuthenticateResult> s_refused = Task.FromResult(
+        AuthenticateResult.Fail("The key is unknown, wrong, or has expired.")
+    );
 
     /// <summary>What follows the scheme in the header, or is where else the endpoint lets it be; empty if there is none.</summary>
     internal static ReadOnlySpan<char> CredentialOf(HttpContext context)
     {
         ReadOnlySpan<char> header = context.Request.Headers.Authorization.ToString();
-        return header.Length > SchemeName.Length && header[SchemeName.Length] == ' ' && header.StartsWith(SchemeName, StringComparison.OrdinalIgnoreCase)
+        return
+            header.Length > SchemeName.Length
+            && header[SchemeName.Length] == ' '
+            && header.StartsWith(SchemeName, StringComparison.OrdinalIgnoreCase)
             ? header[(SchemeName.Length + 1)..].Trim(' ')
             : context.GetEndpoint()?.Metadata.GetMetadata<OtherKeyPlace>()?.Find(context.Request);
     }

@@ -59,8 +59,11 @@ internal sealed class KeyRing
     {
         if (!_seenByKey.TryGetValue(key, out Credential? found))
         {
-            if (!ApiKey.TrySplit(key, out ReadOnlySpan<char> id, out ReadOnlySpan<char> secret)
-                || !_keysById.TryGetValue(id, out found) || !ApiKey.Matches(secret, found.Hash!))
+            if (
+                !ApiKey.TrySplit(key, out ReadOnlySpan<char> id, out ReadOnlySpan<char> secret)
+                || !_keysById.TryGetValue(id, out found)
+                || !ApiKey.Matches(secret, found.Hash!)
+            )
             {
                 return null;
             }

@@ -13,11 +13,12 @@ internal sealed record OtherKeyPlace(Func<HttpRequest, string?> Find)
     {
         string header = request.Headers.Authorization.ToString();
         byte[] pair = new byte[header.Length];
-        return header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase)
+        return
+            header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase)
             && Convert.TryFromBase64String(header[Basic.Length..], pair, out int length)
             && Array.IndexOf(pair, (byte)':', 0, length) is >= 0 and var colon
-                ? Encoding.UTF8.GetString(pair, colon + 1, length - colon - 1)
-                : null;
+            ? Encoding.UTF8.GetString(pair, colon + 1, length - colon - 1)
+            : null;
     });
 
     /// <summary>A header of its own.</summary>

@@ -37,12 +37,17 @@ internal sealed partial record Permission(Verb Verb, string? Kind, NamePattern N
         bool isPrefix = names.EndsWith('*');
         string text = isPrefix ? names[..^1] : names;
         return ResourceNames.IsValid(text) || (isPrefix && (text.Length == 0 || ResourceNames.IsBeginning(text)))
-            ? new Permission(Enum.Parse<Verb>(match.Groups["verb"].Value, ignoreCase: true), kind == All ? null : kind, new NamePattern(text, isPrefix))
+            ? new Permission(
+                Enum.Parse<Verb>(match.Groups["verb"].Value, ignoreCase: true),
+                kind == All ? null : kind,
+                new NamePattern(text, isPrefix)
+            )
             : null;
     }
 
     /// <summary>All permissions in a text that has other words, too: a token's scope is shared with other services.</summary>
-    internal static IEnumerable<Permission> FindAll(string text) => Anywhere().Matches(text).Select(match => Parse(match.Value)).OfType<Permission>();
+    internal static IEnumerable<Permission> FindAll(string text) =>
+        Anywhere().Matches(text).Select(match => Parse(match.Value)).OfType<Permission>();
 
     internal bool Covers(Verb verb, string kind) => Verb >= verb && (Kind is null || Kind == kind);
 

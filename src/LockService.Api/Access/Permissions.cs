@@ -27,8 +27,13 @@ internal sealed class Permissions(IEnumerable<Permission> permissions)
     internal IReadOnlyList<NamePattern> Readable(string kind, string prefix)
     {
         var found = new List<NamePattern>();
-        foreach (NamePattern names in _all.Where(one => one.Covers(Verb.Read, kind)).Select(one => Narrow(one.Names, prefix)).OfType<NamePattern>()
-            .OrderBy(names => names.Text, StringComparer.Ordinal).ThenByDescending(names => names.IsPrefix))
+        foreach (
+            NamePattern names in _all.Where(one => one.Covers(Verb.Read, kind))
+                .Select(one => Narrow(one.Names, prefix))
+                .OfType<NamePattern>()
+                .OrderBy(names => names.Text, StringComparer.Ordinal)
+                .ThenByDescending(names => names.IsPrefix)
+        )
         {
             if (found.Count == 0 || !found[^1].Matches(names.Text))
             {

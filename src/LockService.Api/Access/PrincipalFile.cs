@@ -47,7 +47,11 @@ internal sealed record PrincipalFile
 
     private void Check()
     {
-        if (Principals.Any(one => one is null || one.Keys.Contains(null!) || one.Certificates.Contains(null!) || one.Permissions.Contains(null!)))
+        if (
+            Principals.Any(one =>
+                one is null || one.Keys.Contains(null!) || one.Certificates.Contains(null!) || one.Permissions.Contains(null!)
+            )
+        )
         {
             throw new FormatException("a list has null in it.");
         }
@@ -56,11 +60,19 @@ internal sealed record PrincipalFile
         var credentials = new HashSet<string>(StringComparer.Ordinal);
         foreach (Principal principal in Principals)
         {
-            Require(CallerIdentity.IsName(principal.Name) && names.Add(principal.Name), principal, "the name is used twice, has control characters, or not 1 to 200 others.");
+            Require(
+                CallerIdentity.IsName(principal.Name) && names.Add(principal.Name),
+                principal,
+                "the name is used twice, has control characters, or not 1 to 200 others."
+            );
             Require(principal.Keys.Count <= Principal.MaxKeys, principal, $"there may be {Principal.MaxKeys} keys.");
             foreach (PrincipalKey key in principal.Keys)
             {
-                Require(key.Hash is not null, principal, $"sha256 of key '{key.Id}' is not the SHA-256 of a secret, as 64 hexadecimal digits.");
+                Require(
+                    key.Hash is not null,
+                    principal,
+                    $"sha256 of key '{key.Id}' is not the SHA-256 of a secret, as 64 hexadecimal digits."
+                );
                 Require(key.Id.Length > 0 && credentials.Add(key.Id), principal, $"the key id '{key.Id}' is used twice, or empty.");
             }
 
@@ -71,7 +83,11 @@ internal sealed record PrincipalFile
 
             foreach (string permission in principal.Permissions)
             {
-                Require(Permission.Parse(permission) is not null, principal, $"'{permission}' is not a permission, such as 'use locks/{principal.Name}.*' or 'read *'.");
+                Require(
+                    Permission.Parse(permission) is not null,
+                    principal,
+                    $"'{permission}' is not a permission, such as 'use locks/{principal.Name}.*' or 'read *'."
+                );
             }
         }
     }

@@ -14,9 +14,10 @@ internal static class ReadableProof
     /// <param name="context">The request that shows it. It may be over when this is asked.</param>
     /// <param name="kind">The kind of resource that is held, as in permissions.</param>
     /// <param name="name">The resource.</param>
-    internal static Func<string?, bool> CountsFor(HttpContext context, string kind, string name) => context.Caller is { } caller
-        ? holder => holder is null || holder == caller.Name || caller.Permissions.Allow(Verb.Admin, kind, name)
-        : _ => true;
+    internal static Func<string?, bool> CountsFor(HttpContext context, string kind, string name) =>
+        context.Caller is { } caller
+            ? holder => holder is null || holder == caller.Name || caller.Permissions.Allow(Verb.Admin, kind, name)
+            : _ => true;
 
     /// <summary>Requires proof that is good enough.</summary>
     /// <exception cref="ProblemException">It is not; the caller is told which permission would do.</exception>

@@ -10,7 +10,8 @@ namespace LockService.Api.Access;
 /// </param>
 /// <param name="clock">Times the reading.</param>
 /// <param name="log">Is told once when the file breaks.</param>
-internal sealed partial class ReloadedFile<T>(string path, Func<byte[], T?, TimeProvider, T> read, TimeProvider clock, ILogger log) : BackgroundService
+internal sealed partial class ReloadedFile<T>(string path, Func<byte[], T?, TimeProvider, T> read, TimeProvider clock, ILogger log)
+    : BackgroundService
     where T : class
 {
     private const int MaxBytes = 1024 * 1024;

@@ -11,12 +11,14 @@ internal sealed record RouteAccess(string? Kind, Verb? Verb, PublicArea? Area, b
     internal const string Service = "service";
 
     /// <summary>Whoever reads only reads, and whoever replaces or deletes overrules others. Endpoints that differ say so.</summary>
-    internal Verb VerbOf(string method) => Verb ?? method switch
-    {
-        "GET" or "HEAD" => Access.Verb.Read,
-        "POST" => Access.Verb.Use,
-        _ => Access.Verb.Admin,
-    };
+    internal Verb VerbOf(string method) =>
+        Verb
+        ?? method switch
+        {
+            "GET" or "HEAD" => Access.Verb.Read,
+            "POST" => Access.Verb.Use,
+            _ => Access.Verb.Admin,
+        };
 }
 
 /// <summary>What operators can open to everybody: see <see cref="AccessOptions.Public"/>.</summary>
@@ -50,7 +52,13 @@ internal static class RouteAccessExtensions
     /// <param name="verb">Only if the method does not say it: see <see cref="RouteAccess.VerbOf"/>.</param>
     /// <param name="area">Where operators can open it to everybody.</param>
     /// <param name="isNamedInPath">False if <see cref="ForeignName"/> makes the names of the resources.</param>
-    internal static TBuilder WithPermission<TBuilder>(this TBuilder endpoints, string? kind, Verb? verb = null, PublicArea? area = null, bool isNamedInPath = true)
+    internal static TBuilder WithPermission<TBuilder>(
+        this TBuilder endpoints,
+        string? kind,
+        Verb? verb = null,
+        PublicArea? area = null,
+        bool isNamedInPath = true
+    )
         where TBuilder : IEndpointConventionBuilder
     {
         if (endpoints is IEndpointRouteBuilder group && kind is not (null or RouteAccess.Service))

@@ -23,35 +23,41 @@ internal static class TokenAuthentication
             authentication.Services.AddReloadedFile<JsonWebKeySet>(file, (bytes, _, _) => ReadKeys(bytes));
         }
 
-        authentication.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<JwtBearerOptions>, JwtBearerPostConfigureOptions>());
+        authentication.Services.TryAddEnumerable(
+            ServiceDescriptor.Singleton<IPostConfigureOptions<JwtBearerOptions>, JwtBearerPostConfigureOptions>()
+        );
         authentication.AddScheme<JwtBearerOptions, JwtBearerHandler>(SchemeName, _ => { });
-        authentication.Services.AddOptions<JwtBearerOptions>(SchemeName).Configure<IServiceProvider>((jwt, services) =>
-        {
-            TimeProvider clock = services.GetRequiredService<TimeProvider>();
-            jwt.Authority = options.Authority;
-            jwt.MapInboundClaims = false;
-            jwt.TokenValidationParameters = new TokenValidationParameters
-            {
-                ValidAudience = options.Audience,
-                ValidIssuer = options.Issuer,
-                LifetimeValidator = (from, until, _, _) =>
-                    clock.GetUtcNow().UtcDateTime is var now && !(from > now + s_skew) && until > now,
-            };
-            if (services.GetService<ReloadedFile<JsonWebKeySet>>() is { } keys)
-            {
-                jwt.TokenValidationParameters.IssuerSigningKeyResolver = (_, _, _, _) => keys.Content.GetSigningKeys();
-            }
-
-            jwt.Events = new JwtBearerEvents
-            {
-                OnMessageReceived = context =>
+        authentication
+            .Services.AddOptions<JwtBearerOptions>(SchemeName)
+            .Configure<IServiceProvider>(
+                (jwt, services) =>
                 {
-                    context.Token = KeyAuthentication.CredentialOf(context.HttpContext).ToString();
-                    return Task.CompletedTask;
-                },
-                OnTokenValidated = context => Accept(context, options),
-            };
-        });
+                    TimeProvider clock = services.GetRequiredService<TimeProvider>();
+                    jwt.Authority = options.Authority;
+                    jwt.MapInboundClaims = false;
+                    jwt.TokenValidationParameters = new TokenValidationParameters
+                    {
+                        ValidAudience = options.Audience,
+                        ValidIssuer = options.Issuer,
+                        LifetimeValidator = (from, until, _, _) =>
+                            clock.GetUtcNow().UtcDateTime is var now && !(from > now + s_skew) && until > now,
+                    };
+                    if (services.GetService<ReloadedFile<JsonWebKeySet>>() is { } keys)
+                    {
+                        jwt.TokenValidationParameters.IssuerSigningKeyResolver = (_, _, _, _) => keys.Content.GetSigningKeys();
+                    }
+
+                    jwt.Events = new JwtBearerEvents
+                    {
+                        OnMessageReceived = context =>
+                        {
+                            context.Token = KeyAuthentication.CredentialOf(context.HttpContext).ToString();
+                            return Task.CompletedTask;
+                        },
+                        OnTokenValidated = context => Accept(context, options),
+                    };
+                }
+            );
     }
 
     /// <exception cref="FormatException">It is no set of keys, or an empty one.</exception>
@@ -79,7 +85,15 @@ internal static class TokenAuthentication
         }
 
         var permissions = new Permissions(token.FindAll(options.PermissionsClaim).SelectMany(claim => Permission.FindAll(claim.Value)));
-        context.Principal = new ClaimsPrincipal(new CallerIdentity(name!, SchemeName, context.SecurityToken.Id ?? "", permissions, Credential.EndOf(context.HttpContext, context.SecurityToken.ValidTo)));
+        context.Principal = new ClaimsPrincipal(
+            new CallerIdentity(
+                name!,
+                SchemeName,
+                context.SecurityToken.Id ?? "",
+                permissions,
+                Credential.EndOf(context.HttpContext, context.SecurityToken.ValidTo)
+            )
+        );
         return Task.CompletedTask;
     }
 }

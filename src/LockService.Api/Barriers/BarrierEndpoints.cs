@@ -13,12 +13,34 @@ internal static class BarrierEndpoints
 {
     public static void MapBarriers(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder barriers = routes.MapGroup("/v1/barriers").WithTag("Barriers", "Participants wait for one another, and go on together.").WithMetadata(BarrierExamples.All).WithStoreProblems().WithPermission("barriers");
-        barriers.MapPost("/{name}/arrive", ArriveAsync).WithName("arrive").WithCommandProblems().WithProblem<NameTakenException>(ProblemKind.NameTaken).WithProblems(ProblemKind.TooManyWaiters).TakingIdempotencyKeys();
+        RouteGroupBuilder barriers = routes
+            .MapGroup("/v1/barriers")
+            .WithTag("Barriers", "Participants wait for one another, and go on together.")
+            .WithMetadata(BarrierExamples.All)
+            .WithStoreProblems()
+            .WithPermission("barriers");
+        barriers
+            .MapPost("/{name}/arrive", ArriveAsync)
+            .WithName("arrive")
+            .WithCommandProblems()
+            .WithProblem<NameTakenException>(ProblemKind.NameTaken)
+            .WithProblems(ProblemKind.TooManyWaiters)
+            .TakingIdempotencyKeys();
         barriers.MapRead("/{name}", GetAsync).WithName("getBarrier");
         barriers.MapRead("", ListAsync).WithName("listBarriers");
-        barriers.MapDelete("/{name}", BreakAsync).WithName("breakBarrier").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys().TakingReasons();
-        barriers.MapPost("/{name}/open", OpenAsync).WithName("openBarrier").WithPermission("barriers", Verb.Admin).WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys().TakingReasons();
+        barriers
+            .MapDelete("/{name}", BreakAsync)
+            .WithName("breakBarrier")
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys()
+            .TakingReasons();
+        barriers
+            .MapPost("/{name}/open", OpenAsync)
+            .WithName("openBarrier")
+            .WithPermission("barriers", Verb.Admin)
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys()
+            .TakingReasons();
         barriers.MapGet("/{name}/events", ListenAsync).WithName("listenToBarrier").WithProblems(ProblemKind.TooManyWaiters);
     }
 
@@ -30,7 +52,11 @@ internal static class BarrierEndpoints
     /// Whoever may have lost the answer repeats the request with the same `Idempotency-Key`; without it they wait for the next generation.
     /// </remarks>
     private static async Task<Results<Answer<GenerationReply>, BarrierIncomplete, LimitMismatch>> ArriveAsync(
-        Command<ArriveRequest> command, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        Command<ArriveRequest> command,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         var options = new ArriveOptions
         {
@@ -46,7 +72,10 @@ internal static class BarrierEndpoints
         {
             ArriveResult.Through(var generation) => JsonAnswer.Ok(generation.ToReply()),
             ArriveResult.Incomplete refusal => new BarrierIncomplete(command.Name, refusal),
-            ArriveResult.OtherParties(var parties) => new LimitMismatch(parties, $"Those at the barrier '{command.Name}' wait for {parties} participants."),
+            ArriveResult.OtherParties(var parties) => new LimitMismatch(
+                parties,
+                $"Those at the barrier '{command.Name}' wait for {parties} participants."
+            ),
             var result => throw new InvalidOperationException($"Unknown result {result}."),
         };
     }
@@ -61,9 +90,16 @@ internal static class BarrierEndpoints
 
     /// <summary>List barriers at which somebody waits</summary>
     /// <remarks>Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.</remarks>
-    private static async Task<Answer<BarrierListReply>> ListAsync(PageQuery query, Coordination coordination, CancellationToken cancellation)
+    private static async Task<Answer<BarrierListReply>> ListAsync(
+        PageQuery query,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
-        Page<BarrierState> page = await query.ReadAsync((prefix, after, limit) => coordination.Barriers.ListAsync(prefix, after, limit, cancellation), barrier => barrier.Name);
+        Page<BarrierState> page = await query.ReadAsync(
+            (prefix, after, limit) => coordination.Barriers.ListAsync(prefix, after, limit, cancellation),
+            barrier => barrier.Name
+        );
         return JsonAnswer.Ok(page.ToReply());
     }
 
@@ -91,7 +127,12 @@ internal static class BarrierEndpoints
     /// comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. The stream does
     /// not end.
     /// </remarks>
-    private static async Task<EventStream> ListenAsync(NameInPath path, LastEventId last, Coordination coordination, CancellationToken cancellation)
+    private static async Task<EventStream> ListenAsync(
+        NameInPath path,
+        LastEventId last,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         Subscription<BarrierEvent> events = await coordination.Barriers.ListenAsync(path.Name, last.Value, cancellation);
         return events.ToStream();

@@ -18,8 +18,7 @@ internal static class BarrierExamples
             ["arrive"] = $$"""{ "name": "start", "generation": 4294967338, "parties": 1, "participants": [{{Participant}}] }""",
             ["getBarrier"] = $$"""{ "name": "start", "generation": 4294967338, "parties": 3, "participants": [{{Participant}}] }""",
             ["listBarriers"] = """{ "items": [{ "name": "start", "parties": 3, "arrived": ["w-1"] }], "next": "start" }""",
-            ["listenToBarrier"] =
-                """
+            ["listenToBarrier"] = """
                 event: resync
                 id: 5f0c1a7e90b2-17
                 data: {"name":"start","generation":null,"parties":null,"participants":[]}

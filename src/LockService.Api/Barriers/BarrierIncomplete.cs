@@ -11,10 +11,16 @@ internal sealed class BarrierIncomplete(string name, ArriveResult.Incomplete ref
     : ProblemResult(
         s_kind,
         $"At the barrier '{name}' {refusal.Arrived.Count} of {refusal.Parties} participants were there.",
-        new BarrierIncompleteProblem { Arrived = refusal.Arrived, Parties = refusal.Parties }), IEndpointMetadataProvider
+        new BarrierIncompleteProblem { Arrived = refusal.Arrived, Parties = refusal.Parties }
+    ),
+        IEndpointMetadataProvider
 {
     private static readonly ProblemKind s_kind = new(
-        BarrierErrorCodes.Incomplete, 409, "Not all participants came in time", "At the barrier 'start' 2 of 3 participants were there.")
+        BarrierErrorCodes.Incomplete,
+        409,
+        "Not all participants came in time",
+        "At the barrier 'start' 2 of 3 participants were there."
+    )
     {
         RetryAfter = TimeSpan.FromSeconds(1),
         Record = typeof(BarrierIncompleteProblem),

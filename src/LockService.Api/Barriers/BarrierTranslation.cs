@@ -12,24 +12,43 @@ internal static class BarrierTranslation
     internal static GenerationReply ToReply(this BarrierGeneration generation) =>
         new(generation.Name, generation.Generation, generation.Parties, ToReply(generation.Participants));
 
-    internal static BarrierReply ToReply(this BarrierState state) => new(state.Name, state.Generation, state.Parties, ToReply(state.Participants));
+    internal static BarrierReply ToReply(this BarrierState state) =>
+        new(state.Name, state.Generation, state.Parties, ToReply(state.Participants));
 
-    internal static BarrierListReply ToReply(this Page<BarrierState> page) => new(
-        [.. page.Items.Select(state => new WaitingBarrierReply(state.Name, state.Parties!.Value, [.. state.Participants.Take(MaxListed).Select(one => one.Participant)]))],
-        page.Next,
-        page.Prefixes);
+    internal static BarrierListReply ToReply(this Page<BarrierState> page) =>
+        new(
+            [
+                .. page.Items.Select(state => new WaitingBarrierReply(
+                    state.Name,
+                    state.Parties!.Value,
+                    [.. state.Participants.Take(MaxListed).Select(one => one.Participant)]
+                )),
+            ],
+            page.Next,
+            page.Prefixes
+        );
 
-    internal static EventStream ToStream(this Subscription<BarrierEvent> events) => new(
-        events,
-        async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+    internal static EventStream ToStream(this Subscription<BarrierEvent> events) =>
+        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
 
     private static IReadOnlyList<ParticipantReply> ToReply(IReadOnlyList<BarrierParticipant> participants) =>
         [.. participants.Select(one => new ParticipantReply(one.Participant, new JsonText(one.Data)))];
 
-    private static SentEvent ToSent(BarrierEvent one) => new(one.Type.ToString().ToLowerInvariant(), one.Id, one.Type switch
-    {
-        BarrierEventType.Resync => JsonSerializer.SerializeToUtf8Bytes(one.State!.ToReply(), ContractJson.Of<BarrierReply>()),
-        BarrierEventType.Opened => JsonSerializer.SerializeToUtf8Bytes(one.Generation!.ToReply(), ContractJson.Of<GenerationReply>()),
-        _ => JsonSerializer.SerializeToUtf8Bytes(new BarrierEventReply(one.Name, one.Participant), ContractJson.Of<BarrierEventReply>()),
-    });
+    private static SentEvent ToSent(BarrierEvent one) =>
+        new(
+            one.Type.ToString().ToLowerInvariant(),
+            one.Id,
+            one.Type switch
+            {
+                BarrierEventType.Resync => JsonSerializer.SerializeToUtf8Bytes(one.State!.ToReply(), ContractJson.Of<BarrierReply>()),
+                BarrierEventType.Opened => JsonSerializer.SerializeToUtf8Bytes(
+                    one.Generation!.ToReply(),
+                    ContractJson.Of<GenerationReply>()
+                ),
+                _ => JsonSerializer.SerializeToUtf8Bytes(
+                    new BarrierEventReply(one.Name, one.Participant),
+                    ContractJson.Of<BarrierEventReply>()
+                ),
+            }
+        );
 }

@@ -17,7 +17,10 @@ internal sealed class BodyAnswer(ConfigValue value, string tag) : IResult, IEndp
     /// <summary>Written at once. All who read the same body share one copy of it, and the server has no more than this of it for each.</summary>
     private const int PartBytes = 32 * 1024;
 
-    private static readonly ProblemResult s_tooLarge = new(ProblemKind.TooLarge, "The body has more than 512 KiB. Get it in a request of its own, without a socket or a tool.");
+    private static readonly ProblemResult s_tooLarge = new(
+        ProblemKind.TooLarge,
+        "The body has more than 512 KiB. Get it in a request of its own, without a socket or a tool."
+    );
 
     public async Task ExecuteAsync(HttpContext httpContext)
     {
@@ -69,9 +72,14 @@ internal sealed class BodyAnswer(ConfigValue value, string tag) : IResult, IEndp
 
 /// <summary>404: there is no such key, or no such version of it.</summary>
 internal sealed class ConfigNotFound(string key, long? version)
-    : ProblemResult(ProblemKind.NotFound, version is null ? $"There is no key '{key}'." : $"Of the key '{key}' there is no version {version}."), IEndpointMetadataProvider
+    : ProblemResult(
+        ProblemKind.NotFound,
+        version is null ? $"There is no key '{key}'." : $"Of the key '{key}' there is no version {version}."
+    ),
+        IEndpointMetadataProvider
 {
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
 }
 
 /// <summary>412: the key is not in the state that the request's headers ask for.</summary>

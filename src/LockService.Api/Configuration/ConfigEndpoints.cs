@@ -13,13 +13,34 @@ internal static class ConfigEndpoints
 {
     public static void MapConfig(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder config = routes.MapGroup("/v1/config").WithTag("Configuration", "Versioned bodies of any type, followed by many.").WithMetadata(ConfigExamples.All).WithStoreProblems().WithPermission("config");
-        config.MapPut("/{name}", PutAsync).WithName("putConfig").WithPermission("config", Verb.Use).WithCommandProblems()
-            .WithProblem<LeaseEndedException>(ProblemKind.LeaseLost).WithProblem<TooManyBoundKeysException>(ProblemKind.InvalidRequest).TakingIdempotencyKeys();
+        RouteGroupBuilder config = routes
+            .MapGroup("/v1/config")
+            .WithTag("Configuration", "Versioned bodies of any type, followed by many.")
+            .WithMetadata(ConfigExamples.All)
+            .WithStoreProblems()
+            .WithPermission("config");
+        config
+            .MapPut("/{name}", PutAsync)
+            .WithName("putConfig")
+            .WithPermission("config", Verb.Use)
+            .WithCommandProblems()
+            .WithProblem<LeaseEndedException>(ProblemKind.LeaseLost)
+            .WithProblem<TooManyBoundKeysException>(ProblemKind.InvalidRequest)
+            .TakingIdempotencyKeys();
         config.MapRead("/{name}", GetAsync).WithName("getConfig").WithProblems(ProblemKind.TooManyWaiters, ProblemKind.TooLarge);
         config.MapRead("/{name}/history", ListVersionsAsync).WithName("getConfigHistory");
-        config.MapPost("/{name}/rollback", RollBackAsync).WithName("rollBackConfig").WithCommandProblems().TakingIdempotencyKeys().TakingReasons();
-        config.MapDelete("/{name}", RemoveAsync).WithName("removeConfig").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys().TakingReasons();
+        config
+            .MapPost("/{name}/rollback", RollBackAsync)
+            .WithName("rollBackConfig")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .TakingReasons();
+        config
+            .MapDelete("/{name}", RemoveAsync)
+            .WithName("removeConfig")
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys()
+            .TakingReasons();
         config.MapRead("", ListAsync).WithName("listConfig").WithProblems(ProblemKind.TooManyWaiters).AddEndpointFilter(FollowIfAskedAsync);
     }
 
@@ -30,7 +51,13 @@ internal static class ConfigEndpoints
     /// `application/octet-stream`. With `leaseId` the key goes with that lease; each change says anew whether it does.
     /// </remarks>
     private static async Task<Results<TaggedAnswer<ConfigReply>, TaggedCreation<ConfigReply>, ConfigChanged>> PutAsync(
-        AnyBody body, Preconditions conditions, CommentInQuery comment, LeaseInQuery lease, Coordination coordination, HttpContext context)
+        AnyBody body,
+        Preconditions conditions,
+        CommentInQuery comment,
+        LeaseInQuery lease,
+        Coordination coordination,
+        HttpContext context
+    )
     {
         var value = new NewConfig(body.Bytes, body.ContentType, CallerAddress.NameOf(context), comment.Text) { LeaseId = lease.LeaseId };
         ConfigState? state = await coordination.Configuration.PutAsync(body.Name, value, conditions.ToCondition(), body.Key);
@@ -46,11 +73,18 @@ internal static class ConfigEndpoints
     /// version has an entity tag of its own, on which the key cannot be changed.
     /// </remarks>
     private static async Task<Results<BodyAnswer, NotModified, ConfigNotFound>> GetAsync(
-        NameInPath path, ConfigQuery query, KnownTags known, Coordination coordination, CancellationToken cancellation)
+        NameInPath path,
+        ConfigQuery query,
+        KnownTags known,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         // Whoever has whatever there is has what there is at this moment, and may wait for something else.
-        IReadOnlyList<long>? versions = !known.AreAny ? known.Versions
-            : await coordination.Configuration.GetAsync(path.Name, version: null, known: null, TimeSpan.Zero, cancellation) is { } present ? [present.State.Tag]
+        IReadOnlyList<long>? versions =
+            !known.AreAny ? known.Versions
+            : await coordination.Configuration.GetAsync(path.Name, version: null, known: null, TimeSpan.Zero, cancellation) is { } present
+                ? [present.State.Tag]
             : null;
         ConfigValue? value = await coordination.Configuration.GetAsync(path.Name, query.Version, versions, query.Wait, cancellation);
         if (value is null)
@@ -59,13 +93,18 @@ internal static class ConfigEndpoints
         }
 
         string tag = query.Version is null ? value.State.EntityTag() : value.State.EntityTagOfVersion();
-        return value is { Body: null, Pieces: null } || (query.Version is not null && known.Have(tag)) ? new NotModified(tag) : new BodyAnswer(value, tag);
+        return value is { Body: null, Pieces: null } || (query.Version is not null && known.Have(tag))
+            ? new NotModified(tag)
+            : new BodyAnswer(value, tag);
     }
 
     /// <summary>List the versions of a configuration key</summary>
     /// <remarks>The last 20 at least, newest first. `GET` with `?version=` has their bodies.</remarks>
     private static async Task<Results<Answer<ConfigHistoryReply>, ConfigNotFound>> ListVersionsAsync(
-        NameInPath path, Coordination coordination, CancellationToken cancellation) =>
+        NameInPath path,
+        Coordination coordination,
+        CancellationToken cancellation
+    ) =>
         await coordination.Configuration.ListVersionsAsync(path.Name, cancellation) is { } versions
             ? JsonAnswer.Ok(new ConfigHistoryReply([.. versions.Select(version => version.ToReply())]))
             : new ConfigNotFound(path.Name, version: null);
@@ -73,11 +112,20 @@ internal static class ConfigEndpoints
     /// <summary>Make an earlier version the newest one</summary>
     /// <remarks>Its body is put again, as a version of its own. With `If-Match` only if the key has one of the entity tags.</remarks>
     private static async Task<Results<TaggedAnswer<ConfigReply>, ConfigNotFound, ConfigChanged>> RollBackAsync(
-        Command<RollbackRequest> command, Preconditions conditions, Coordination coordination, HttpContext context)
+        Command<RollbackRequest> command,
+        Preconditions conditions,
+        Coordination coordination,
+        HttpContext context
+    )
     {
         long version = command.Body.Version!.Value;
         return await coordination.Configuration.RollBackAsync(
-            command.Name, version, CallerAddress.NameOf(context), conditions.ToCondition(), command.Key) switch
+            command.Name,
+            version,
+            CallerAddress.NameOf(context),
+            conditions.ToCondition(),
+            command.Key
+        ) switch
         {
             RollBackResult.Done(var state) => new TaggedAnswer<ConfigReply>(state.ToReply(), state.Tag),
             RollBackResult.NotFound => new ConfigNotFound(command.Name, version),
@@ -88,7 +136,11 @@ internal static class ConfigEndpoints
     /// <summary>Remove a configuration key</summary>
     /// <remarks>With its history. With `If-Match` only if it has one of the entity tags.</remarks>
     private static async Task<Results<NoContent, ConfigNotFound, ConfigChanged>> RemoveAsync(
-        NameInPath path, Preconditions conditions, KeyInHeader key, Coordination coordination) =>
+        NameInPath path,
+        Preconditions conditions,
+        KeyInHeader key,
+        Coordination coordination
+    ) =>
         await coordination.Configuration.RemoveAsync(path.Name, conditions.ToCondition(), key.Request) switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
@@ -103,10 +155,17 @@ internal static class ConfigEndpoints
     /// of server-sent events: `set`, `removed`, and `resync` with all keys, which comes first and wherever some may be missing. These have no bodies.
     /// </remarks>
     private static async Task<Answer<ConfigListReply>> ListAsync(
-        PageQuery query, ValuesInQuery values, Coordination coordination, CancellationToken cancellation)
+        PageQuery query,
+        ValuesInQuery values,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         Page<ConfigValue> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Configuration.ListAsync(prefix, after, limit, values.AreWanted, cancellation), item => item.State.Key, values.AreWanted);
+            (prefix, after, limit) => coordination.Configuration.ListAsync(prefix, after, limit, values.AreWanted, cancellation),
+            item => item.State.Key,
+            values.AreWanted
+        );
         return JsonAnswer.Ok(page.ToReply());
     }
 
@@ -114,15 +173,19 @@ internal static class ConfigEndpoints
     private static async ValueTask<object?> FollowIfAskedAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
     {
         HttpContext context = call.HttpContext;
-        if (!context.Request.GetTypedHeaders().Accept.Any(type => type.MediaType.Equals(EventStream.ContentType, StringComparison.OrdinalIgnoreCase)))
+        if (
+            !context
+                .Request.GetTypedHeaders()
+                .Accept.Any(type => type.MediaType.Equals(EventStream.ContentType, StringComparison.OrdinalIgnoreCase))
+        )
         {
             return await next(call);
         }
 
         LastEventId last = await LastEventId.BindAsync(context);
         Recipes.Configuration configuration = context.RequestServices.GetRequiredService<Coordination>().Configuration;
-        Subscription<ConfigEvent> events = await call.GetArgument<PageQuery>(0).FollowAsync(
-            (prefix, mayRead) => configuration.ListenAsync(prefix, mayRead, last.Value, context.RequestAborted));
+        Subscription<ConfigEvent> events = await call.GetArgument<PageQuery>(0)
+            .FollowAsync((prefix, mayRead) => configuration.ListenAsync(prefix, mayRead, last.Value, context.RequestAborted));
         return events.ToStream();
     }
 }

@@ -22,7 +22,8 @@ internal static class ConfigExamples
             ["putConfig"] = $$"""{ {{Members}} }""",
             ["rollBackConfig"] = $$"""{ {{Members}} }""",
             ["getConfigHistory"] = $$"""{ "items": [{ {{Members}} }] }""",
-            ["listConfig"] = $$"""{ "items": [{ {{Members}}, "etag": "\"4294967338\"", "value": { "colour": "red" } }], "next": "app.shop" }""",
+            ["listConfig"] =
+                $$"""{ "items": [{ {{Members}}, "etag": "\"4294967338\"", "value": { "colour": "red" } }], "next": "app.shop" }""",
         },
     };
 }

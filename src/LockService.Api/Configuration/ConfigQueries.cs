@@ -18,7 +18,10 @@ internal readonly record struct ConfigQuery(long? Version, TimeSpan Wait) : IEnd
     public static ValueTask<ConfigQuery> BindAsync(HttpContext context)
     {
         var errors = new RequestErrors();
-        var query = new ConfigQuery(QueryNumbers.Read(context, VersionParameter, 1, long.MaxValue, errors), QueryNumbers.ReadWait(context, errors));
+        var query = new ConfigQuery(
+            QueryNumbers.Read(context, VersionParameter, 1, long.MaxValue, errors),
+            QueryNumbers.ReadWait(context, errors)
+        );
         return errors.None ? new(query) : throw new ProblemException(new InvalidRequest(errors));
     }
 
@@ -48,8 +51,21 @@ internal readonly record struct CommentInQuery(string? Text) : IEndpointParamete
         return errors.None ? new(new CommentInQuery(text)) : throw new ProblemException(new InvalidRequest(errors));
     }
 
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(new ParameterMetadata(
-        ParameterLocation.Query, Parameter, "Why, for the history.", new() { Type = JsonSchemaType.String, MinLength = 1, MaxLength = MaxLength, Pattern = LeaseIds.Pattern }));
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                Parameter,
+                "Why, for the history.",
+                new()
+                {
+                    Type = JsonSchemaType.String,
+                    MinLength = 1,
+                    MaxLength = MaxLength,
+                    Pattern = LeaseIds.Pattern,
+                }
+            )
+        );
 }
 
 /// <summary>Whether a list is to have the bodies.</summary>
@@ -69,8 +85,15 @@ internal readonly record struct ValuesInQuery(bool AreWanted) : IEndpointParamet
         return errors.None ? new(new ValuesInQuery(text == "true")) : throw new ProblemException(new InvalidRequest(errors));
     }
 
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(new ParameterMetadata(
-        ParameterLocation.Query, Parameter, "Whether to list the bodies, too.", new() { Type = JsonSchemaType.Boolean, Default = false }));
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                Parameter,
+                "Whether to list the bodies, too.",
+                new() { Type = JsonSchemaType.Boolean, Default = false }
+            )
+        );
 }
 
 /// <summary>The lease with which a key is to go.</summary>
@@ -97,11 +120,21 @@ internal readonly record struct LeaseInQuery(string? LeaseId) : IEndpointParamet
         return new(new LeaseInQuery(leaseId));
     }
 
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(new ParameterMetadata(
-        ParameterLocation.Query,
-        Parameter,
-        "A lease of your own: the key goes in the moment in which that ends. At most 100 keys a lease.",
-        new() { Type = JsonSchemaType.String, MinLength = 1, MaxLength = LeaseIds.MaxLength, Pattern = LeaseIds.Pattern }));
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                Parameter,
+                "A lease of your own: the key goes in the moment in which that ends. At most 100 keys a lease.",
+                new()
+                {
+                    Type = JsonSchemaType.String,
+                    MinLength = 1,
+                    MaxLength = LeaseIds.MaxLength,
+                    Pattern = LeaseIds.Pattern,
+                }
+            )
+        );
 
     /// <summary>Hides the secret.</summary>
     public override string ToString() => "a lease";

@@ -21,7 +21,8 @@ internal static class ConfigTranslation
     internal static string EntityTag(this ConfigState state) => Preconditions.TagOf(state.Tag);
 
     /// <summary>The entity tag of one version, whatever becomes of the key. No change can depend on it.</summary>
-    internal static string EntityTagOfVersion(this ConfigState state) => string.Create(CultureInfo.InvariantCulture, $"\"{state.Version}-{state.BodyName}\"");
+    internal static string EntityTagOfVersion(this ConfigState state) =>
+        string.Create(CultureInfo.InvariantCulture, $"\"{state.Version}-{state.BodyName}\"");
 
     internal static ConfigReply ToReply(this ConfigState state) =>
         new(state.Key, state.Version, state.Size, state.ContentType, state.ModifiedAt, state.ModifiedBy, state.Comment);
@@ -31,9 +32,24 @@ internal static class ConfigTranslation
     {
         ConfigState state = value.State;
         var item = new ConfigItem(
-            state.Key, state.Version, state.Size, state.ContentType, state.ModifiedAt, state.ModifiedBy, state.Comment, EtagIn(state), Value: null, Text: null, Base64: null);
+            state.Key,
+            state.Version,
+            state.Size,
+            state.ContentType,
+            state.ModifiedAt,
+            state.ModifiedBy,
+            state.Comment,
+            EtagIn(state),
+            Value: null,
+            Text: null,
+            Base64: null
+        );
         return value.Body is not { } body ? item
-            : IsDeclaredJson(state.ContentType) && AnyBody.IsJson(body, ContractJson.MaxDepth - LevelsAround) ? item with { Value = new JsonText(body) }
+            : IsDeclaredJson(state.ContentType) && AnyBody.IsJson(body, ContractJson.MaxDepth - LevelsAround)
+                ? item with
+                {
+                    Value = new JsonText(body),
+                }
             : Utf8.IsValid(body.Span) ? item with { Text = Encoding.UTF8.GetString(body.Span) }
             : item with { Base64 = Convert.ToBase64String(body.Span) };
     }
@@ -44,22 +60,35 @@ internal static class ConfigTranslation
     internal static ConfigListReply ToReply(this Page<ConfigValue> page)
     {
         long bytes = 0;
-        var items = page.Items.Select(ToItem).TakeWhile((item, i) => page.Items[i].Body is null || (bytes += LengthOf(item)) <= MaxPageBytes || i == 0).ToList();
+        var items = page
+            .Items.Select(ToItem)
+            .TakeWhile((item, i) => page.Items[i].Body is null || (bytes += LengthOf(item)) <= MaxPageBytes || i == 0)
+            .ToList();
         string? cut = items.Count < page.Items.Count ? items[^1].Key : null;
-        return new ConfigListReply(items, cut ?? page.Next, cut is null ? page.Prefixes : page.Prefixes?.Where(one => string.CompareOrdinal(one, cut) < 0).ToList());
+        return new ConfigListReply(
+            items,
+            cut ?? page.Next,
+            cut is null ? page.Prefixes : page.Prefixes?.Where(one => string.CompareOrdinal(one, cut) < 0).ToList()
+        );
     }
 
-    internal static EventStream ToStream(this Subscription<ConfigEvent> events) => new(
-        events,
-        async (most, cancellation) => [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+    internal static EventStream ToStream(this Subscription<ConfigEvent> events) =>
+        new(events, async (most, cancellation) => [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
 
-    private static SentEvent ToSent(ConfigEvent one) => new(one.Type.ToString().ToLowerInvariant(), one.Id, one.Type switch
-    {
-        ConfigEventType.Resync => JsonSerializer.SerializeToUtf8Bytes(
-            new ConfigListReply([.. one.All!.Select(ToItem)], Next: null), ContractJson.Of<ConfigListReply>()),
-        ConfigEventType.Set => JsonSerializer.SerializeToUtf8Bytes(ToItem(one.State!), ContractJson.Of<ConfigItem>()),
-        _ => JsonSerializer.SerializeToUtf8Bytes(new ConfigRemovedReply(one.Key), ContractJson.Of<ConfigRemovedReply>()),
-    });
+    private static SentEvent ToSent(ConfigEvent one) =>
+        new(
+            one.Type.ToString().ToLowerInvariant(),
+            one.Id,
+            one.Type switch
+            {
+                ConfigEventType.Resync => JsonSerializer.SerializeToUtf8Bytes(
+                    new ConfigListReply([.. one.All!.Select(ToItem)], Next: null),
+                    ContractJson.Of<ConfigListReply>()
+                ),
+                ConfigEventType.Set => JsonSerializer.SerializeToUtf8Bytes(ToItem(one.State!), ContractJson.Of<ConfigItem>()),
+                _ => JsonSerializer.SerializeToUtf8Bytes(new ConfigRemovedReply(one.Key), ContractJson.Of<ConfigRemovedReply>()),
+            }
+        );
 
     /// <summary>With the comma behind it.</summary>
     private static int LengthOf(ConfigItem item) => JsonSerializer.SerializeToUtf8Bytes(item, ContractJson.Of<ConfigItem>()).Length + 1;
@@ -72,6 +101,7 @@ internal static class ConfigTranslation
     private static bool IsDeclaredJson(string contentType)
     {
         string type = contentType.Split(';')[0].Trim();
-        return type.Equals("application/json", StringComparison.OrdinalIgnoreCase) || type.EndsWith("+json", StringComparison.OrdinalIgnoreCase);
+        return type.Equals("application/json", StringComparison.OrdinalIgnoreCase)
+            || type.EndsWith("+json", StringComparison.OrdinalIgnoreCase);
     }
 }

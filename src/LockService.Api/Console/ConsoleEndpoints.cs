@@ -20,7 +20,10 @@ internal static class ConsoleEndpoints
 
     public static void MapConsole(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder console = routes.MapGroup("/console").ExcludeFromDescription().WithPermission(RouteAccess.Service, area: PublicArea.Console);
+        RouteGroupBuilder console = routes
+            .MapGroup("/console")
+            .ExcludeFromDescription()
+            .WithPermission(RouteAccess.Service, area: PublicArea.Console);
         console.MapRead("", GetPage);
         console.MapRead("/{file}", GetFile);
         routes.MapRead("/", GetRoot).ExcludeFromDescription().WithPermission(RouteAccess.Service, area: PublicArea.Console);
@@ -28,7 +31,9 @@ internal static class ConsoleEndpoints
 
     /// <summary>Whoever types the address of the service into a browser wants to see something. Programs are told that there is nothing.</summary>
     private static Results<RedirectHttpResult, NotFound> GetRoot(HttpRequest request) =>
-        request.GetTypedHeaders().Accept.Any(type => type.MediaType == "text/html") ? TypedResults.Redirect("console") : TypedResults.NotFound();
+        request.GetTypedHeaders().Accept.Any(type => type.MediaType == "text/html")
+            ? TypedResults.Redirect("console")
+            : TypedResults.NotFound();
 
     private static Results<FileContentHttpResult, NotFound, RedirectHttpResult> GetPage(HttpContext context)
     {
@@ -48,24 +53,31 @@ internal static class ConsoleEndpoints
         return TypedResults.Bytes(content, TypeOf(file));
     }
 
-    private static string TypeOf(string file) => Path.GetExtension(file) switch
-    {
-        ".html" => "text/html; charset=utf-8",
-        ".css" => "text/css; charset=utf-8",
-        ".js" => "text/javascript; charset=utf-8",
-        ".svg" => "image/svg+xml",
-        var other => throw new InvalidOperationException($"Files that end in '{other}' have no type here."),
-    };
+    private static string TypeOf(string file) =>
+        Path.GetExtension(file) switch
+        {
+            ".html" => "text/html; charset=utf-8",
+            ".css" => "text/css; charset=utf-8",
+            ".js" => "text/javascript; charset=utf-8",
+            ".svg" => "image/svg+xml",
+            var other => throw new InvalidOperationException($"Files that end in '{other}' have no type here."),
+        };
 
     private static Dictionary<string, byte[]> ReadFiles()
     {
         const string folder = "console/";
         System.Reflection.Assembly program = typeof(ConsoleEndpoints).Assembly;
-        return program.GetManifestResourceNames().Where(name => name.StartsWith(folder, StringComparison.Ordinal)).ToDictionary(name => name[folder.Length..], name =>
-        {
-            using var content = new MemoryStream();
-            program.GetManifestResourceStream(name)!.CopyTo(content);
-            return content.ToArray();
-        });
+        return program
+            .GetManifestResourceNames()
+            .Where(name => name.StartsWith(folder, StringComparison.Ordinal))
+            .ToDictionary(
+                name => name[folder.Length..],
+                name =>
+                {
+                    using var content = new MemoryStream();
+                    program.GetManifestResourceStream(name)!.CopyTo(content);
+                    return content.ToArray();
+                }
+            );
     }
 }

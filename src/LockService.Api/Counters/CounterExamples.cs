@@ -5,7 +5,8 @@ namespace LockService.Api.Counters;
 /// <summary>The document's examples about counters.</summary>
 internal static class CounterExamples
 {
-    private const string CounterReply = """{ "name": "invoices", "value": 43, "version": 4294967402, "modifiedAt": "2026-01-31T09:15:00.000Z" }""";
+    private const string CounterReply =
+        """{ "name": "invoices", "value": 43, "version": 4294967402, "modifiedAt": "2026-01-31T09:15:00.000Z" }""";
 
     internal static readonly Examples All = new("invoices")
     {

@@ -21,7 +21,8 @@ internal readonly record struct CounterQuery(long AtLeast, long AtMost, TimeSpan
         var query = new CounterQuery(
             QueryNumbers.Read(context, AtLeastParameter, long.MinValue, long.MaxValue, errors) ?? long.MinValue,
             QueryNumbers.Read(context, AtMostParameter, long.MinValue, long.MaxValue, errors) ?? long.MaxValue,
-            QueryNumbers.ReadWait(context, errors));
+            QueryNumbers.ReadWait(context, errors)
+        );
         if (query.AtLeast > query.AtMost)
         {
             errors.Add(AtLeastParameter, "must not be greater than atMost.");
@@ -34,6 +35,8 @@ internal readonly record struct CounterQuery(long AtLeast, long AtMost, TimeSpan
     {
         builder.Metadata.Add(QueryNumbers.Describe(AtLeastParameter, "Answer once the counter is at least this."));
         builder.Metadata.Add(QueryNumbers.Describe(AtMostParameter, "Answer once the counter is at most this."));
-        builder.Metadata.Add(QueryNumbers.DescribeWait("How long to wait for that, in milliseconds. A counter that does not exist is waited for, too."));
+        builder.Metadata.Add(
+            QueryNumbers.DescribeWait("How long to wait for that, in milliseconds. A counter that does not exist is waited for, too.")
+        );
     }
 }

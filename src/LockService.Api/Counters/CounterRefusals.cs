@@ -12,7 +12,8 @@ internal static class CounterProblems
         CounterErrorCodes.OutOfRange,
         409,
         "The counter is out of range",
-        "The counter 'invoices' is 1000000 and stays so: the result would be out of range.")
+        "The counter 'invoices' is 1000000 and stays so: the result would be out of range."
+    )
     {
         Record = typeof(CounterOutOfRangeProblem),
         ExampleMembers = """{ "value": 1000000 }""",
@@ -21,7 +22,8 @@ internal static class CounterProblems
 
 /// <summary>404: the counter does not exist.</summary>
 internal sealed class CounterNotFound(string name)
-    : ProblemResult(ProblemKind.NotFound, $"There is no counter '{name}'; the first increment creates it."), IEndpointMetadataProvider
+    : ProblemResult(ProblemKind.NotFound, $"There is no counter '{name}'; the first increment creates it."),
+        IEndpointMetadataProvider
 {
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
@@ -33,7 +35,8 @@ internal sealed class CounterChanged(string name)
 
 /// <summary>409: the counter is, or would be, out of the bounds that the request names, or out of 64 bits.</summary>
 internal sealed class CounterOutOfRange(string sentence, long value)
-    : ProblemResult(CounterProblems.OutOfRange, sentence, new CounterOutOfRangeProblem { Value = value }), IEndpointMetadataProvider
+    : ProblemResult(CounterProblems.OutOfRange, sentence, new CounterOutOfRangeProblem { Value = value }),
+        IEndpointMetadataProvider
 {
     /// <summary>An increment was refused.</summary>
     internal static CounterOutOfRange WhenChanged(string name, long value) =>
@@ -43,5 +46,6 @@ internal sealed class CounterOutOfRange(string sentence, long value)
     internal static CounterOutOfRange WhenRead(string name, long value) =>
         new($"The counter '{name}' is {value}, which is out of the range asked for.", value) { RetryAfter = TimeSpan.FromSeconds(1) };
 
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(CounterProblems.OutOfRange));
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(CounterProblems.OutOfRange));
 }

@@ -19,7 +19,11 @@ internal static class DaprEndpoints
 
     public static void MapDapr(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder dapr = routes.MapGroup("/v1.0-alpha1").WithTag("Dapr", "Dapr's lock API, for programs that use it already.").WithMetadata(DaprExamples.All, OtherKeyPlace.Header("dapr-api-token")).WithStoreProblems()
+        RouteGroupBuilder dapr = routes
+            .MapGroup("/v1.0-alpha1")
+            .WithTag("Dapr", "Dapr's lock API, for programs that use it already.")
+            .WithMetadata(DaprExamples.All, OtherKeyPlace.Header("dapr-api-token"))
+            .WithStoreProblems()
             .WithPermission("locks", isNamedInPath: false);
         dapr.MapPost("/lock/{name}", LockAsync).WithName("lockForDapr").WithCommandProblems().TakingIdempotencyKeys();
         dapr.MapPost("/unlock/{name}", UnlockAsync).WithName("unlockForDapr").WithCommandProblems().TakingIdempotencyKeys();
@@ -31,7 +35,11 @@ internal static class DaprEndpoints
     /// waited for nor renewed; `POST /v1/locks/{name}/acquire` can do both.
     /// </remarks>
     private static async Task<Answer<DaprLockReply>> LockAsync(
-        Command<DaprLockRequest> command, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        Command<DaprLockRequest> command,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         string name = ForeignName.Of(context, command.Name, "resourceId", command.Body.ResourceId!);
         var options = new AcquireOptions
@@ -42,7 +50,9 @@ internal static class DaprEndpoints
             Metadata = new Dictionary<string, string> { [Owner] = command.Body.LockOwner! },
             Key = command.Key,
         };
-        return JsonAnswer.Ok(new DaprLockReply(await coordination.Locks.AcquireAsync(name, options, cancellation) is AcquireResult.Granted));
+        return JsonAnswer.Ok(
+            new DaprLockReply(await coordination.Locks.AcquireAsync(name, options, cancellation) is AcquireResult.Granted)
+        );
     }
 
     /// <summary>Unlock a resource as with Dapr</summary>
@@ -50,12 +60,17 @@ internal static class DaprEndpoints
     /// Ends only what was locked with Dapr's API, by a caller with the same key or name. Status 0: it is unlocked. 1: it was not locked. 2: another owner has it.
     /// </remarks>
     private static async Task<Answer<DaprUnlockReply>> UnlockAsync(
-        Command<DaprUnlockRequest> command, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        Command<DaprUnlockRequest> command,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         string name = ForeignName.Of(context, command.Name, "resourceId", command.Body.ResourceId!);
         FoundLease? found = await coordination.Locks.FindLeaseAsync(name, Owner, command.Body.LockOwner!, cancellation);
         bool isOwn = found is not null && ReadableProof.CountsFor(context, "locks", name)(found.Principal);
-        int status = await coordination.Locks.ReleaseAsync(name, isOwn ? found!.LeaseId : "", command.Key) ? Unlocked
+        int status =
+            await coordination.Locks.ReleaseAsync(name, isOwn ? found!.LeaseId : "", command.Key) ? Unlocked
             : (await coordination.Locks.GetAsync(name, cancellation)).Holders.Count == 0 ? NotLocked
             : OfAnotherOwner;
         return JsonAnswer.Ok(new DaprUnlockReply(status));

@@ -12,10 +12,6 @@ internal static class DaprExamples
             ["lockForDapr"] = """{ "resourceId": "report", "lockOwner": "billing-7", "expiryInSeconds": 60 }""",
             ["unlockForDapr"] = """{ "resourceId": "report", "lockOwner": "billing-7" }""",
         },
-        Replies = new Dictionary<string, string>
-        {
-            ["lockForDapr"] = """{ "success": true }""",
-            ["unlockForDapr"] = """{ "status": 0 }""",
-        },
+        Replies = new Dictionary<string, string> { ["lockForDapr"] = """{ "success": true }""", ["unlockForDapr"] = """{ "status": 0 }""" },
     };
 }

@@ -13,12 +13,31 @@ internal static class ElectionEndpoints
 {
     public static void MapElections(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder elections = routes.MapGroup("/v1/elections").WithTag("Elections", "One of many candidates leads, and everybody sees who.").WithMetadata(ElectionExamples.All).WithStoreProblems().WithPermission("elections");
-        elections.MapPost("/{name}/campaign", CampaignAsync).WithName("campaign").WithCommandProblems().WithProblems(ProblemKind.TooManyWaiters).TakingIdempotencyKeys();
-        elections.MapPost("/{name}/renew", RenewAsync).WithName("renewLeadership").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
+        RouteGroupBuilder elections = routes
+            .MapGroup("/v1/elections")
+            .WithTag("Elections", "One of many candidates leads, and everybody sees who.")
+            .WithMetadata(ElectionExamples.All)
+            .WithStoreProblems()
+            .WithPermission("elections");
+        elections
+            .MapPost("/{name}/campaign", CampaignAsync)
+            .WithName("campaign")
+            .WithCommandProblems()
+            .WithProblems(ProblemKind.TooManyWaiters)
+            .TakingIdempotencyKeys();
+        elections
+            .MapPost("/{name}/renew", RenewAsync)
+            .WithName("renewLeadership")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .KeepingOrEnding();
         elections.MapPost("/{name}/proclaim", ProclaimAsync).WithName("proclaim").WithCommandProblems().TakingIdempotencyKeys();
         elections.MapPost("/{name}/resign", ResignAsync).WithName("resign").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        elections.MapDelete("/{name}", DeposeAsync).WithName("deposeLeader").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys();
+        elections
+            .MapDelete("/{name}", DeposeAsync)
+            .WithName("deposeLeader")
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys();
         elections.MapRead("/{name}", GetAsync).WithName("getElection").WithProblems(ProblemKind.TooManyWaiters);
         elections.MapRead("", ListAsync).WithName("listElections");
         elections.MapGet("/{name}/events", ListenAsync).WithName("listenToElection").WithProblems(ProblemKind.TooManyWaiters);
@@ -31,7 +50,11 @@ internal static class ElectionEndpoints
     /// candidate that is told `not-elected` never led. Disconnecting ends the candidacy.
     /// </remarks>
     private static async Task<Results<Answer<LeadershipReply>, NotElected, LeaseLost>> CampaignAsync(
-        Command<CampaignRequest> command, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        Command<CampaignRequest> command,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         var options = new CampaignOptions
         {
@@ -56,7 +79,10 @@ internal static class ElectionEndpoints
     /// <summary>Renew leadership</summary>
     /// <remarks>The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.</remarks>
     private static async Task<Results<Answer<LeadershipReply>, LeaseLost>> RenewAsync(
-        Command<RenewRequest> command, Coordination coordination, CancellationToken cancellation)
+        Command<RenewRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
         return Answer(await coordination.Elections.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellation));
@@ -65,12 +91,27 @@ internal static class ElectionEndpoints
     /// <summary>Change the leader's value</summary>
     /// <remarks>Only while it leads. Does not renew the lease: go on counting it from where you did.</remarks>
     private static async Task<Results<Answer<LeadershipReply>, LeaseLost>> ProclaimAsync(
-        Command<ProclaimRequest> command, Coordination coordination, CancellationToken cancellation) =>
-        Answer(await coordination.Elections.ProclaimAsync(command.Name, command.Body.LeaseId, command.Body.Value.ToRecipe(), command.Key, cancellation));
+        Command<ProclaimRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    ) =>
+        Answer(
+            await coordination.Elections.ProclaimAsync(
+                command.Name,
+                command.Body.LeaseId,
+                command.Body.Value.ToRecipe(),
+                command.Key,
+                cancellation
+            )
+        );
 
     /// <summary>Resign leadership</summary>
     /// <remarks>The first in the queue leads next, or the candidate named as `successor`, if it stands. If several have that name, one of your own principal comes first.</remarks>
-    private static async Task<Results<NoContent, LeaseLost>> ResignAsync(Command<ResignRequest> command, Coordination coordination, HttpContext context) =>
+    private static async Task<Results<NoContent, LeaseLost>> ResignAsync(
+        Command<ResignRequest> command,
+        Coordination coordination,
+        HttpContext context
+    ) =>
         await coordination.Elections.ResignAsync(command.Name, command.Body.LeaseId, command.Body.Successor, command.Key, context.Principal)
             ? TypedResults.NoContent()
             : new LeaseLost();
@@ -80,9 +121,23 @@ internal static class ElectionEndpoints
     /// Ends the present leader's lease at once, whoever it is; it learns that as `lease-lost`. The next candidate leads. Also answered with 204 if nobody led. Who did it, and
     /// why, is logged.
     /// </remarks>
-    private static async Task<NoContent> DeposeAsync(NameInPath path, ReasonInQuery reason, KeyInHeader key, Coordination coordination, HttpContext context)
+    private static async Task<NoContent> DeposeAsync(
+        NameInPath path,
+        ReasonInQuery reason,
+        KeyInHeader key,
+        Coordination coordination,
+        HttpContext context
+    )
     {
-        await coordination.Elections.DeposeAsync(path.Name, new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = reason.Reason, Key = key.Request });
+        await coordination.Elections.DeposeAsync(
+            path.Name,
+            new ForceReleaseOptions
+            {
+                Caller = CallerAddress.NameOf(context),
+                Reason = reason.Reason,
+                Key = key.Request,
+            }
+        );
         return TypedResults.NoContent();
     }
 
@@ -92,7 +147,11 @@ internal static class ElectionEndpoints
     /// stands in is answered as well, with `leader: null`: elections need no creation.
     /// </remarks>
     private static async Task<Answer<ElectionReply>> GetAsync(
-        NameInPath path, LeaderQuery query, Coordination coordination, CancellationToken cancellation)
+        NameInPath path,
+        LeaderQuery query,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         ElectionState state = await coordination.Elections.WaitForLeaderAsync(path.Name, query.After, query.Wait, cancellation);
         return JsonAnswer.Ok(state.ToReply());
@@ -100,10 +159,16 @@ internal static class ElectionEndpoints
 
     /// <summary>List elections that have a leader</summary>
     /// <remarks>Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.</remarks>
-    private static async Task<Answer<ElectionListReply>> ListAsync(PageQuery query, Coordination coordination, CancellationToken cancellation)
+    private static async Task<Answer<ElectionListReply>> ListAsync(
+        PageQuery query,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         Page<ElectionState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Elections.ListAsync(prefix, after, limit, cancellation), state => state.Name);
+            (prefix, after, limit) => coordination.Elections.ListAsync(prefix, after, limit, cancellation),
+            state => state.Name
+        );
         return JsonAnswer.Ok(new ElectionListReply([.. page.Items.Select(state => state.ToReply())], page.Next, page.Prefixes));
     }
 
@@ -113,7 +178,12 @@ internal static class ElectionEndpoints
     /// is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it.
     /// The stream does not end.
     /// </remarks>
-    private static async Task<EventStream> ListenAsync(NameInPath path, LastEventId last, Coordination coordination, CancellationToken cancellation)
+    private static async Task<EventStream> ListenAsync(
+        NameInPath path,
+        LastEventId last,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         Subscription<ElectionEvent> events = await coordination.Elections.ListenAsync(path.Name, last.Value, cancellation);
         return events.ToStream();

@@ -6,13 +6,11 @@ namespace LockService.Api.Elections;
 internal static class ElectionExamples
 {
     /// <summary>A leader, as all answers show one.</summary>
-    internal const string Leader =
-        """
+    internal const string Leader = """
         { "candidate": "node-3", "value": { "address": "10.0.0.3:7000" }, "term": 4294967338, "electedAt": "2026-01-31T09:15:00.000Z", "remainingMs": 21500 }
         """;
 
-    private const string Leadership =
-        $$"""
+    private const string Leadership = $$"""
         { "name": "scheduler", "candidate": "node-3", "value": { "address": "10.0.0.3:7000" }, "term": 4294967338, "leaseId": "{{Examples.Lease}}",
           "fencingToken": 4294967338, "ttlMs": 30000, "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:15:30.000Z" }
         """;
@@ -35,8 +33,7 @@ internal static class ElectionExamples
             ["proclaim"] = Leadership,
             ["getElection"] = State,
             ["listElections"] = $$"""{ "items": [{{State}}], "next": "scheduler" }""",
-            ["listenToElection"] =
-                """
+            ["listenToElection"] = """
                 event: resync
                 id: 5f0c1a7e90b2-17
                 data: {"name":"scheduler","leader":null,"candidates":[]}

@@ -10,33 +10,36 @@ internal static class ElectionTranslation
     /// <summary>A value that is left out is null.</summary>
     internal static ReadOnlyMemory<byte> ToRecipe(this JsonText value) => value.IsMissing ? "null"u8.ToArray() : value.Utf8;
 
-    internal static LeadershipReply ToReply(this Leadership leadership) => new(
-        leadership.Name,
-        leadership.Candidate,
-        new JsonText(leadership.Value),
-        leadership.Term,
-        leadership.LeaseId,
-        leadership.Term,
-        leadership.Ttl.ToMilliseconds(),
-        leadership.Waited.ToMilliseconds(),
-        leadership.ElectedAt,
-        leadership.ExpiresAt);
+    internal static LeadershipReply ToReply(this Leadership leadership) =>
+        new(
+            leadership.Name,
+            leadership.Candidate,
+            new JsonText(leadership.Value),
+            leadership.Term,
+            leadership.LeaseId,
+            leadership.Term,
+            leadership.Ttl.ToMilliseconds(),
+            leadership.Waited.ToMilliseconds(),
+            leadership.ElectedAt,
+            leadership.ExpiresAt
+        );
 
     internal static ElectionReply ToReply(this ElectionState state) => new(state.Name, state.Leader?.ToReply(), state.Candidates);
 
-    internal static LeaderReply ToReply(this ElectionLeader leader) => new(
-        leader.Candidate, new JsonText(leader.Value), leader.Term, leader.ElectedAt, leader.Remaining?.ToMilliseconds());
+    internal static LeaderReply ToReply(this ElectionLeader leader) =>
+        new(leader.Candidate, new JsonText(leader.Value), leader.Term, leader.ElectedAt, leader.Remaining?.ToMilliseconds());
 
-    internal static EventStream ToStream(this Subscription<ElectionEvent> events) => new(
-        events,
-        async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+    internal static EventStream ToStream(this Subscription<ElectionEvent> events) =>
+        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
 
     private static SentEvent ToSent(ElectionEvent one)
     {
         byte[] data = one.State is { } state
             ? JsonSerializer.SerializeToUtf8Bytes(state.ToReply(), ContractJson.Of<ElectionReply>())
             : JsonSerializer.SerializeToUtf8Bytes(
-                new ElectionEventReply(one.Name, one.Candidate, HasValue(one) ? new JsonText(one.Value) : null, one.Term), ContractJson.Of<ElectionEventReply>());
+                new ElectionEventReply(one.Name, one.Candidate, HasValue(one) ? new JsonText(one.Value) : null, one.Term),
+                ContractJson.Of<ElectionEventReply>()
+            );
         return new SentEvent(one.Type.ToString().ToLowerInvariant(), one.Id, data);
     }
 

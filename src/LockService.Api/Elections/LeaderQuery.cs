@@ -16,7 +16,10 @@ internal readonly record struct LeaderQuery(long After, TimeSpan Wait) : IEndpoi
     public static ValueTask<LeaderQuery> BindAsync(HttpContext context)
     {
         var errors = new RequestErrors();
-        var query = new LeaderQuery(QueryNumbers.Read(context, AfterParameter, 0, long.MaxValue, errors) ?? 0, QueryNumbers.ReadWait(context, errors));
+        var query = new LeaderQuery(
+            QueryNumbers.Read(context, AfterParameter, 0, long.MaxValue, errors) ?? 0,
+            QueryNumbers.ReadWait(context, errors)
+        );
         return errors.None ? new(query) : throw new ProblemException(new InvalidRequest(errors));
     }
 

@@ -13,11 +13,21 @@ internal static class FenceEndpoints
 {
     public static void MapFences(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder fences = routes.MapGroup("/v1/fences").WithTag("Fences", "For resources that cannot remember the highest fencing token.").WithMetadata(FenceExamples.All).WithStoreProblems().WithPermission("fences");
+        RouteGroupBuilder fences = routes
+            .MapGroup("/v1/fences")
+            .WithTag("Fences", "For resources that cannot remember the highest fencing token.")
+            .WithMetadata(FenceExamples.All)
+            .WithStoreProblems()
+            .WithPermission("fences");
         fences.MapPost("/{name}/pass", PassAsync).WithName("passFence").WithCommandProblems().TakingIdempotencyKeys();
         fences.MapRead("/{name}", GetAsync).WithName("getFence");
         fences.MapRead("", ListAsync).WithName("listFences");
-        fences.MapDelete("/{name}", RemoveAsync).WithName("removeFence").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys().TakingReasons();
+        fences
+            .MapDelete("/{name}", RemoveAsync)
+            .WithName("removeFence")
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys()
+            .TakingReasons();
     }
 
     /// <summary>Pass a fence</summary>
@@ -26,7 +36,10 @@ internal static class FenceEndpoints
     /// Not for semaphores, whose holders' tokens differ. A fence is made by the first one who passes, and remembers until it is removed.
     /// </remarks>
     private static async Task<Results<Answer<FenceReply>, StaleToken>> PassAsync(
-        Command<PassRequest> command, Coordination coordination, CancellationToken cancellation)
+        Command<PassRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         FenceResult result = await coordination.Fences.PassAsync(command.Name, command.Body.FencingToken!.Value, command.Key, cancellation);
         return result.Passed ? JsonAnswer.Ok(new FenceReply(command.Name, result.Highest)) : new StaleToken(command.Name, result.Highest);
@@ -34,7 +47,11 @@ internal static class FenceEndpoints
 
     /// <summary>Read a fence</summary>
     /// <remarks>Linearizable.</remarks>
-    private static async Task<Results<Answer<FenceReply>, FenceNotFound>> GetAsync(NameInPath path, Coordination coordination, CancellationToken cancellation) =>
+    private static async Task<Results<Answer<FenceReply>, FenceNotFound>> GetAsync(
+        NameInPath path,
+        Coordination coordination,
+        CancellationToken cancellation
+    ) =>
         await coordination.Fences.GetAsync(path.Name, cancellation) is { } highest
             ? JsonAnswer.Ok(new FenceReply(path.Name, highest))
             : new FenceNotFound(path.Name);
@@ -44,13 +61,23 @@ internal static class FenceEndpoints
     private static async Task<Answer<FenceListReply>> ListAsync(PageQuery query, Coordination coordination, CancellationToken cancellation)
     {
         Page<FenceState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Fences.ListAsync(prefix, after, limit, cancellation), fence => fence.Resource);
-        return JsonAnswer.Ok(new FenceListReply([.. page.Items.Select(fence => new FenceReply(fence.Resource, fence.Highest))], page.Next, page.Prefixes));
+            (prefix, after, limit) => coordination.Fences.ListAsync(prefix, after, limit, cancellation),
+            fence => fence.Resource
+        );
+        return JsonAnswer.Ok(
+            new FenceListReply([.. page.Items.Select(fence => new FenceReply(fence.Resource, fence.Highest))], page.Next, page.Prefixes)
+        );
     }
 
     /// <summary>Remove a fence</summary>
     /// <remarks>It forgets the highest token: any token may pass again. For resources that are gone.</remarks>
     private static async Task<Results<NoContent, FenceNotFound>> RemoveAsync(
-        NameInPath path, KeyInHeader key, Coordination coordination, CancellationToken cancellation) =>
-        await coordination.Fences.RemoveAsync(path.Name, key.Request, cancellation) ? TypedResults.NoContent() : new FenceNotFound(path.Name);
+        NameInPath path,
+        KeyInHeader key,
+        Coordination coordination,
+        CancellationToken cancellation
+    ) =>
+        await coordination.Fences.RemoveAsync(path.Name, key.Request, cancellation)
+            ? TypedResults.NoContent()
+            : new FenceNotFound(path.Name);
 }

@@ -9,10 +9,7 @@ internal static class FenceExamples
 
     internal static readonly Examples All = new("archive")
     {
-        Requests = new Dictionary<string, string>
-        {
-            ["passFence"] = """{ "fencingToken": 4294967338 }""",
-        },
+        Requests = new Dictionary<string, string> { ["passFence"] = """{ "fencingToken": 4294967338 }""" },
         Replies = new Dictionary<string, string>
         {
             ["passFence"] = Fence,

@@ -13,13 +13,33 @@ internal static class GroupEndpoints
 {
     public static void MapGroups(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder groups = routes.MapGroup("/v1/groups").WithTag("Groups", "Who is there, and who does what.").WithMetadata(GroupExamples.All).WithStoreProblems().WithPermission("groups");
-        groups.MapPost("/{name}/join", JoinAsync).WithName("joinGroup").WithCommandProblems().WithProblem<GroupFullException>(GroupProblems.Full)
-            .WithProblem<NameTakenException>(ProblemKind.NameTaken).TakingIdempotencyKeys();
+        RouteGroupBuilder groups = routes
+            .MapGroup("/v1/groups")
+            .WithTag("Groups", "Who is there, and who does what.")
+            .WithMetadata(GroupExamples.All)
+            .WithStoreProblems()
+            .WithPermission("groups");
+        groups
+            .MapPost("/{name}/join", JoinAsync)
+            .WithName("joinGroup")
+            .WithCommandProblems()
+            .WithProblem<GroupFullException>(GroupProblems.Full)
+            .WithProblem<NameTakenException>(ProblemKind.NameTaken)
+            .TakingIdempotencyKeys();
         groups.MapPost("/{name}/renew", RenewAsync).WithName("renewMember").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
         groups.MapPost("/{name}/leave", LeaveAsync).WithName("leaveGroup").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        groups.MapPost("/{name}/assignment", AssignAsync).WithName("getAssignment").WithCommandProblems().WithProblems(ProblemKind.TooManyWaiters).TakingIdempotencyKeys();
-        groups.MapDelete("/{name}", RemoveAsync).WithName("removeMember").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys().TakingReasons();
+        groups
+            .MapPost("/{name}/assignment", AssignAsync)
+            .WithName("getAssignment")
+            .WithCommandProblems()
+            .WithProblems(ProblemKind.TooManyWaiters)
+            .TakingIdempotencyKeys();
+        groups
+            .MapDelete("/{name}", RemoveAsync)
+            .WithName("removeMember")
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys()
+            .TakingReasons();
         groups.MapRead("/{name}", GetAsync).WithName("getGroup").WithProblems(ProblemKind.TooManyWaiters);
         groups.MapRead("", ListAsync).WithName("listGroups");
         groups.MapGet("/{name}/events", ListenAsync).WithName("listenToGroup").WithProblems(ProblemKind.TooManyWaiters);
@@ -32,7 +52,11 @@ internal static class GroupEndpoints
     /// is `name-taken`, unless you have `admin` on the group.
     /// </remarks>
     private static async Task<Results<Answer<MemberLeaseReply>, LeaseLost>> JoinAsync(
-        Command<JoinRequest> command, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        Command<JoinRequest> command,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         var options = new JoinOptions
         {
@@ -53,7 +77,10 @@ internal static class GroupEndpoints
     /// instance can do it.
     /// </remarks>
     private static async Task<Results<Answer<MemberLeaseReply>, LeaseLost>> RenewAsync(
-        Command<RenewMemberRequest> command, Coordination coordination, CancellationToken cancellation)
+        Command<RenewMemberRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         RenewMemberRequest body = command.Body;
         TimeSpan? ttl = body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
@@ -68,8 +95,15 @@ internal static class GroupEndpoints
 
     /// <summary>Remove a member</summary>
     /// <remarks>Ends the member's lease at once, whoever it is; it learns that as `lease-lost`, and its work goes to the others. It can join again.</remarks>
-    private static async Task<Results<NoContent, NoSuchMember>> RemoveAsync(NameInPath path, MemberInQuery member, KeyInHeader key, Coordination coordination) =>
-        await coordination.Groups.RemoveAsync(path.Name, member.Name, key.Request) ? TypedResults.NoContent() : new NoSuchMember(path.Name, member.Name);
+    private static async Task<Results<NoContent, NoSuchMember>> RemoveAsync(
+        NameInPath path,
+        MemberInQuery member,
+        KeyInHeader key,
+        Coordination coordination
+    ) =>
+        await coordination.Groups.RemoveAsync(path.Name, member.Name, key.Request)
+            ? TypedResults.NoContent()
+            : new NoSuchMember(path.Name, member.Name);
 
     /// <summary>Get your share of the work</summary>
     /// <remarks>
@@ -79,12 +113,17 @@ internal static class GroupEndpoints
     /// answer is held back until the assignment has changed. This does not renew the lease.
     /// </remarks>
     private static async Task<Results<Answer<AssignmentReply>, LimitMismatch, LeaseLost>> AssignAsync(
-        Command<AssignmentRequest> command, Coordination coordination, CancellationToken cancellation) =>
+        Command<AssignmentRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    ) =>
         await coordination.Groups.AssignAsync(command.Name, command.Body.LeaseId, command.Body.ToRecipe(command.Key), cancellation) switch
         {
             AssignmentResult.Assigned assigned => JsonAnswer.Ok(assigned.ToReply()),
             AssignmentResult.OtherNumber(var number) => new LimitMismatch(
-                number, $"The work of the group '{command.Name}' is divided into {number} partitions, not into {command.Body.Partitions}."),
+                number,
+                $"The work of the group '{command.Name}' is divided into {number} partitions, not into {command.Body.Partitions}."
+            ),
             _ => new LeaseLost(),
         };
 
@@ -95,10 +134,16 @@ internal static class GroupEndpoints
     /// When the time is over it is answered with what is so, but if there are too few members with a problem.
     /// </remarks>
     private static async Task<Results<Answer<GroupReply>, TooFewMembers>> GetAsync(
-        NameInPath path, GroupQuery query, Coordination coordination, CancellationToken cancellation)
+        NameInPath path,
+        GroupQuery query,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         GroupState group = await coordination.Groups.GetAsync(path.Name, query.Condition, cancellation);
-        return group.Members.Count < query.Condition.Members ? new TooFewMembers(group, query.Condition.Members.Value) : JsonAnswer.Ok(group.ToReply());
+        return group.Members.Count < query.Condition.Members
+            ? new TooFewMembers(group, query.Condition.Members.Value)
+            : JsonAnswer.Ok(group.ToReply());
     }
 
     /// <summary>List groups that have members</summary>
@@ -109,7 +154,9 @@ internal static class GroupEndpoints
     private static async Task<Answer<GroupListReply>> ListAsync(PageQuery query, Coordination coordination, CancellationToken cancellation)
     {
         Page<GroupState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Groups.ListAsync(prefix, after, limit, cancellation), group => group.Name);
+            (prefix, after, limit) => coordination.Groups.ListAsync(prefix, after, limit, cancellation),
+            group => group.Name
+        );
         return JsonAnswer.Ok(new GroupListReply([.. page.Items.Select(group => group.ToReply())], page.Next, page.Prefixes));
     }
 
@@ -119,11 +166,17 @@ internal static class GroupEndpoints
     /// state of the group, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the
     /// instance still knows it. The stream does not end.
     /// </remarks>
-    private static async Task<EventStream> ListenAsync(NameInPath path, LastEventId last, Coordination coordination, CancellationToken cancellation)
+    private static async Task<EventStream> ListenAsync(
+        NameInPath path,
+        LastEventId last,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         Subscription<GroupEvent> events = await coordination.Groups.ListenAsync(path.Name, last.Value, cancellation);
         return events.ToStream();
     }
 
-    private static Results<Answer<MemberLeaseReply>, LeaseLost> Answer(MemberLease? lease) => lease is null ? new LeaseLost() : JsonAnswer.Ok(lease.ToReply());
+    private static Results<Answer<MemberLeaseReply>, LeaseLost> Answer(MemberLease? lease) =>
+        lease is null ? new LeaseLost() : JsonAnswer.Ok(lease.ToReply());
 }

@@ -5,14 +5,12 @@ namespace LockService.Api.Groups;
 /// <summary>The document's examples about groups.</summary>
 internal static class GroupExamples
 {
-    private const string Lease =
-        $$"""
+    private const string Lease = $$"""
         { "name": "workers", "member": "worker-3", "generation": 8589934677, "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338,
           "ttlMs": 30000, "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:15:30.000Z" }
         """;
 
-    private const string State =
-        """
+    private const string State = """
         { "name": "workers", "generation": 8589934677, "members": [
           { "member": "worker-3", "data": { "address": "10.0.0.3:7000" }, "weight": 1, "joinedAt": "2026-01-31T09:15:00.000Z", "remainingMs": 21500 }] }
         """;
@@ -24,8 +22,7 @@ internal static class GroupExamples
             ["joinGroup"] = """{ "member": "worker-3", "data": { "address": "10.0.0.3:7000" }, "weight": 1, "ttlMs": 30000 }""",
             ["renewMember"] = $$"""{ "leaseId": "{{Examples.Lease}}", "ttlMs": 30000, "data": { "address": "10.0.0.3:7001" } }""",
             ["leaveGroup"] = $$"""{ "leaseId": "{{Examples.Lease}}" }""",
-            ["getAssignment"] =
-                $$"""
+            ["getAssignment"] = $$"""
                 { "leaseId": "{{Examples.Lease}}", "partitions": 64, "released": [{ "partition": 7, "fencingToken": 4294967301 }], "after": 8589934683, "waitMs": 0 }
                 """,
         },
@@ -33,15 +30,13 @@ internal static class GroupExamples
         {
             ["joinGroup"] = Lease,
             ["renewMember"] = Lease,
-            ["getAssignment"] =
-                """
+            ["getAssignment"] = """
                 { "generation": 8589934689, "partitions": 64, "assigned": [{ "partition": 3, "fencingToken": 4294967301 }],
                   "revoked": [{ "partition": 8, "fencingToken": 4294967301 }], "syncAfterMs": 2000 }
                 """,
             ["getGroup"] = State,
             ["listGroups"] = $$"""{ "items": [{{State}}], "next": "workers" }""",
-            ["listenToGroup"] =
-                """
+            ["listenToGroup"] = """
                 event: resync
                 id: 5f0c1a7e90b2-17
                 data: {"name":"workers","generation":8589934676,"members":[]}

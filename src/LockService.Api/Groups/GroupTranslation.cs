@@ -10,45 +10,67 @@ internal static class GroupTranslation
     /// <summary>Data that is left out is null.</summary>
     internal static ReadOnlyMemory<byte> ToRecipe(this JsonText data) => data.IsMissing ? "null"u8.ToArray() : data.Utf8;
 
-    internal static AssignmentOptions ToRecipe(this AssignmentRequest request, KeyedRequest? key) => new()
-    {
-        Partitions = request.Partitions!.Value,
-        Released = [.. request.Released.Select(one => new PartitionHold(one.Partition!.Value, one.FencingToken!.Value))],
-        After = request.After,
-        Wait = TimeSpan.FromMilliseconds(request.WaitMs),
-        Key = key,
-    };
+    internal static AssignmentOptions ToRecipe(this AssignmentRequest request, KeyedRequest? key) =>
+        new()
+        {
+            Partitions = request.Partitions!.Value,
+            Released = [.. request.Released.Select(one => new PartitionHold(one.Partition!.Value, one.FencingToken!.Value))],
+            After = request.After,
+            Wait = TimeSpan.FromMilliseconds(request.WaitMs),
+            Key = key,
+        };
 
-    internal static MemberLeaseReply ToReply(this MemberLease lease) => new(
-        lease.Name,
-        lease.Member,
-        lease.Generation,
-        lease.LeaseId,
-        lease.FencingToken,
-        lease.Ttl.ToMilliseconds(),
-        lease.Waited.ToMilliseconds(),
-        lease.JoinedAt,
-        lease.ExpiresAt);
+    internal static MemberLeaseReply ToReply(this MemberLease lease) =>
+        new(
+            lease.Name,
+            lease.Member,
+            lease.Generation,
+            lease.LeaseId,
+            lease.FencingToken,
+            lease.Ttl.ToMilliseconds(),
+            lease.Waited.ToMilliseconds(),
+            lease.JoinedAt,
+            lease.ExpiresAt
+        );
 
-    internal static AssignmentReply ToReply(this AssignmentResult.Assigned assigned) => new(
-        assigned.Generation, assigned.Partitions, ToReply(assigned.Held), ToReply(assigned.Revoked), assigned.AskAgain.ToMilliseconds());
+    internal static AssignmentReply ToReply(this AssignmentResult.Assigned assigned) =>
+        new(
+            assigned.Generation,
+            assigned.Partitions,
+            ToReply(assigned.Held),
+            ToReply(assigned.Revoked),
+            assigned.AskAgain.ToMilliseconds()
+        );
 
-    internal static GroupReply ToReply(this GroupState group) => new(
-        group.Name,
-        group.Generation,
-        [.. group.Members.Select(one => new GroupMemberReply(one.Member, new JsonText(one.Data), one.Weight, one.JoinedAt, one.Remaining.ToMilliseconds()))]);
+    internal static GroupReply ToReply(this GroupState group) =>
+        new(
+            group.Name,
+            group.Generation,
+            [
+                .. group.Members.Select(one => new GroupMemberReply(
+                    one.Member,
+                    new JsonText(one.Data),
+                    one.Weight,
+                    one.JoinedAt,
+                    one.Remaining.ToMilliseconds()
+                )),
+            ]
+        );
 
-    internal static EventStream ToStream(this Subscription<GroupEvent> events) => new(
-        events,
-        async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+    internal static EventStream ToStream(this Subscription<GroupEvent> events) =>
+        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
 
-    private static AssignedPartition[] ToReply(IReadOnlyList<PartitionHold> holds) => [.. holds.Select(one => new AssignedPartition(one.Partition, one.FencingToken))];
+    private static AssignedPartition[] ToReply(IReadOnlyList<PartitionHold> holds) =>
+        [.. holds.Select(one => new AssignedPartition(one.Partition, one.FencingToken))];
 
     private static SentEvent ToSent(GroupEvent one)
     {
         byte[] data = one.State is { } state
             ? JsonSerializer.SerializeToUtf8Bytes(state.ToReply(), ContractJson.Of<GroupReply>())
-            : JsonSerializer.SerializeToUtf8Bytes(new GroupEventReply(one.Name, one.Member!, new JsonText(one.Data), one.Weight), ContractJson.Of<GroupEventReply>());
+            : JsonSerializer.SerializeToUtf8Bytes(
+                new GroupEventReply(one.Name, one.Member!, new JsonText(one.Data), one.Weight),
+                ContractJson.Of<GroupEventReply>()
+            );
         return new SentEvent(one.Type.ToString().ToLowerInvariant(), one.Id, data);
     }
 }

@@ -24,9 +24,22 @@ internal readonly record struct MemberInQuery(string Name) : IEndpointParameterM
         return errors.None ? new(new MemberInQuery(name!)) : throw new ProblemException(new InvalidRequest(errors));
     }
 
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(new ParameterMetadata(
-        ParameterLocation.Query, Parameter, "The member. Required.", new() { Type = JsonSchemaType.String, MinLength = 1, MaxLength = ResourceNames.MaxLength, Pattern = ResourceNames.Pattern })
-    {
-        Example = "worker-3",
-    });
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                Parameter,
+                "The member. Required.",
+                new()
+                {
+                    Type = JsonSchemaType.String,
+                    MinLength = 1,
+                    MaxLength = ResourceNames.MaxLength,
+                    Pattern = ResourceNames.Pattern,
+                }
+            )
+            {
+                Example = "worker-3",
+            }
+        );
 }

@@ -9,21 +9,32 @@ namespace LockService.Api.Guards;
 /// Tells the log who did what: each change, and requests that were refused because of who asked or how much they have. Lease ids, keys and bodies are never in it.
 /// </summary>
 internal sealed partial class Audit(
-    RequestDelegate next, ApiOptions service, GuardOptions options, ILoggerFactory logs, AuditTrail trail, AuditMemory memory, TimeProvider clock)
+    RequestDelegate next,
+    ApiOptions service,
+    GuardOptions options,
+    ILoggerFactory logs,
+    AuditTrail trail,
+    AuditMemory memory,
+    TimeProvider clock
+)
 {
     /// <summary>The category of these lines, by which a level turns them off and a collector finds them.</summary>
     internal const string Category = "LockService.Audit";
 
     private readonly ILogger _log = logs.CreateLogger(Category);
 
-    public Task InvokeAsync(HttpContext context) => _log.IsEnabled(LogLevel.Information) || options.AuditFile is not null ? ServeAsync(context) : next(context);
+    public Task InvokeAsync(HttpContext context) =>
+        _log.IsEnabled(LogLevel.Information) || options.AuditFile is not null ? ServeAsync(context) : next(context);
 
     private async Task ServeAsync(HttpContext context)
     {
         await next(context);
         RouteAccess? access = context.GetEndpoint()?.Metadata.GetMetadata<RouteAccess>();
         ProblemKind? problem = context.Response.StatusCode < 400 ? null : context.Features.Get<ProblemKind>();
-        if (SortOf(context, access, problem) is not { } sort || (sort == AuditSort.Refusal && !trail.TryTellRefusal(CallerAddress.NameOf(context))))
+        if (
+            SortOf(context, access, problem) is not { } sort
+            || (sort == AuditSort.Refusal && !trail.TryTellRefusal(CallerAddress.NameOf(context)))
+        )
         {
             return;
         }
@@ -52,7 +63,13 @@ internal sealed partial class Audit(
         }
 
         string route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
-        Log.Asked(_log, $"{context.Request.Method} {route}", names.Text ?? "", context.Response.StatusCode, context.Principal ?? CallerAddress.Of(context));
+        Log.Asked(
+            _log,
+            $"{context.Request.Method} {route}",
+            names.Text ?? "",
+            context.Response.StatusCode,
+            context.Principal ?? CallerAddress.Of(context)
+        );
     }
 
     /// <summary>Null if it is not told.</summary>
@@ -71,7 +88,12 @@ internal sealed partial class Audit(
         }
 
         // Whoever disconnected, or got no clear answer, may have changed something. All other refusals changed nothing.
-        return status is < 400 or StatusCodes.Status499ClientClosedRequest or StatusCodes.Status500InternalServerError or StatusCodes.Status504GatewayTimeout
+        return
+            status
+                is < 400
+                    or StatusCodes.Status499ClientClosedRequest
+                    or StatusCodes.Status500InternalServerError
+                    or StatusCodes.Status504GatewayTimeout
             ? AuditSort.Change
             : null;
     }

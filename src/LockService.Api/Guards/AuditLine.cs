@@ -14,8 +14,14 @@ internal static class AuditLine
     /// <summary>What a path or a query has need not be short.</summary>
     private const int MaxText = 200;
 
-    private static readonly JsonWriterOptions s_options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
-    private static readonly JsonConverter<DateTimeOffset> s_times = ContractJson.Options.Converters.OfType<JsonConverter<DateTimeOffset>>().Single();
+    private static readonly JsonWriterOptions s_options = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        SkipValidation = true,
+    };
+    private static readonly JsonConverter<DateTimeOffset> s_times = ContractJson
+        .Options.Converters.OfType<JsonConverter<DateTimeOffset>>()
+        .Single();
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? s_bytes;
@@ -75,7 +81,10 @@ internal static class AuditLine
         }
 
         // Configuration keeps it as a comment of the version.
-        if (request.QueryString.HasValue && (string?)(request.Query["reason"] is { Count: > 0 } reason ? reason : request.Query["comment"]) is { } why)
+        if (
+            request.QueryString.HasValue
+            && (string?)(request.Query["reason"] is { Count: > 0 } reason ? reason : request.Query["comment"]) is { } why
+        )
         {
             json.WriteString("Reason"u8, Beginning(why));
         }

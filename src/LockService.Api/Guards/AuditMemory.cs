@@ -14,12 +14,15 @@ internal sealed class AuditMemory(GuardOptions options)
     private readonly LineRing _reads = new(options.AuditMemoryBytes / PartOfOthers);
 
     /// <summary>Keeps a line, which ends with a line feed, in the place of the oldest ones of its sort.</summary>
-    internal void Add(AuditSort sort, ReadOnlySpan<byte> line) => (sort switch
-    {
-        AuditSort.Change => _changes,
-        AuditSort.Refusal => _refusals,
-        _ => _reads,
-    }).Add(line);
+    internal void Add(AuditSort sort, ReadOnlySpan<byte> line) =>
+        (
+            sort switch
+            {
+                AuditSort.Change => _changes,
+                AuditSort.Refusal => _refusals,
+                _ => _reads,
+            }
+        ).Add(line);
 
     /// <summary>Copies of all whole lines, a text for each sort, with the oldest line first.</summary>
     internal IReadOnlyList<ReadOnlyMemory<byte>> Read() => [_changes.Read(), _refusals.Read(), _reads.Read()];

@@ -15,7 +15,8 @@ namespace LockService.Api.Guards;
 /// <param name="Name">The resource; null for all of the kind.</param>
 /// <param name="Limit">1 to 1000 requests.</param>
 /// <param name="MayOverrule">Tells by kind and name whether the caller may overrule others there. They are shown no other names.</param>
-internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit, Func<string, string, bool> MayOverrule) : IEndpointParameterMetadataProvider
+internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit, Func<string, string, bool> MayOverrule)
+    : IEndpointParameterMetadataProvider
 {
     private const string KindParameter = "kind";
     private const string PrincipalParameter = "principal";
@@ -36,8 +37,11 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
         IQueryCollection query = context.Request.Query;
         var errors = new RequestErrors();
         var asked = new AuditQuery(
-            PageQuery.ReadOne(query, KindParameter, errors), PageQuery.ReadOne(query, NameInPath.Parameter, errors), PageQuery.ReadLimit(query, errors),
-            AccessCheck.Allowed(context, Verb.Admin))
+            PageQuery.ReadOne(query, KindParameter, errors),
+            PageQuery.ReadOne(query, NameInPath.Parameter, errors),
+            PageQuery.ReadLimit(query, errors),
+            AccessCheck.Allowed(context, Verb.Admin)
+        )
         {
             Principal = PageQuery.ReadOne(query, PrincipalParameter, errors),
             Since = ReadTime(query, SinceParameter, errors) ?? default,
@@ -65,20 +69,55 @@ internal readonly record struct AuditQuery(string? Kind, string? Name, int Limit
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        var kind = new OpenApiSchema { Type = JsonSchemaType.String, Enum = [.. builder.ApplicationServices.GetRequiredService<ResourceKinds>().All.Select(one => (JsonNode)one)] };
-        var name = new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1, MaxLength = ResourceNames.MaxLength, Pattern = ResourceNames.Pattern };
-        builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, KindParameter, "The kind of resource, as in its route; all if left out.", kind));
-        builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, NameInPath.Parameter, "The resource; needs `kind`. All of the kind if left out.", name));
-        builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, PrincipalParameter, "Who asked; everybody if left out.", new() { Type = JsonSchemaType.String }));
-        builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, SinceParameter, "Only what was answered at this time or later.", NewTime()));
-        builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, UntilParameter, "Only what was answered at this time or earlier.", NewTime()));
+        var kind = new OpenApiSchema
+        {
+            Type = JsonSchemaType.String,
+            Enum = [.. builder.ApplicationServices.GetRequiredService<ResourceKinds>().All.Select(one => (JsonNode)one)],
+        };
+        var name = new OpenApiSchema
+        {
+            Type = JsonSchemaType.String,
+            MinLength = 1,
+            MaxLength = ResourceNames.MaxLength,
+            Pattern = ResourceNames.Pattern,
+        };
+        builder.Metadata.Add(
+            new ParameterMetadata(ParameterLocation.Query, KindParameter, "The kind of resource, as in its route; all if left out.", kind)
+        );
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                NameInPath.Parameter,
+                "The resource; needs `kind`. All of the kind if left out.",
+                name
+            )
+        );
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                PrincipalParameter,
+                "Who asked; everybody if left out.",
+                new() { Type = JsonSchemaType.String }
+            )
+        );
+        builder.Metadata.Add(
+            new ParameterMetadata(ParameterLocation.Query, SinceParameter, "Only what was answered at this time or later.", NewTime())
+        );
+        builder.Metadata.Add(
+            new ParameterMetadata(ParameterLocation.Query, UntilParameter, "Only what was answered at this time or earlier.", NewTime())
+        );
         builder.Metadata.Add(PageQuery.DescribeLimit());
     }
 
     /// <summary>What the caller is shown of a request; null if it is not asked for, or is about nothing but what others may see.</summary>
     internal AuditItem? Show(AuditItem item)
     {
-        if ((Kind is not null && Kind != item.Kind) || (Principal is not null && Principal != item.Principal) || item.At < Since || item.At > Until)
+        if (
+            (Kind is not null && Kind != item.Kind)
+            || (Principal is not null && Principal != item.Principal)
+            || item.At < Since
+            || item.At > Until
+        )
         {
             return null;
         }

@@ -43,7 +43,8 @@ internal static class AuditSearch
             TextOf("Resource"),
             state.GetProperty("Status").GetInt32(),
             TextOf("Code"),
-            TextOf("Reason"));
+            TextOf("Reason")
+        );
 
         string? TextOf(string member) => state.TryGetProperty(member, out JsonElement value) ? value.GetString() : null;
     }

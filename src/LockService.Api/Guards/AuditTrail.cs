@@ -125,8 +125,7 @@ internal sealed class AuditTrail(Stream output, object gate, TimeProvider clock)
             }
 
             _written.ResetWrittenCount();
-        }
-        while (GoesOn());
+        } while (GoesOn());
     }
 
     private void TakeWaiting()
@@ -140,9 +139,14 @@ internal sealed class AuditTrail(Stream output, object gate, TimeProvider clock)
 
         if (dropped != default)
         {
-            _written.Write(Encoding.UTF8.GetBytes(string.Create(
-                CultureInfo.InvariantCulture,
-                $$"""{"Timestamp":"{{clock.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}","LogLevel":"Warning","Category":"{{Audit.Category}}","Message":"{{dropped.Changes}} changes and {{dropped.Others}} other requests are missing here: what collects the logs is too slow, or very many requests were refused"}{{'\n'}}""")));
+            _written.Write(
+                Encoding.UTF8.GetBytes(
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $$"""{"Timestamp":"{{clock.GetUtcNow():yyyy-MM-dd'T'HH:mm:ss.fff'Z'}}","LogLevel":"Warning","Category":"{{Audit.Category}}","Message":"{{dropped.Changes}} changes and {{dropped.Others}} other requests are missing here: what collects the logs is too slow, or very many requests were refused"}{{'\n'}}"""
+                    )
+                )
+            );
         }
     }
 

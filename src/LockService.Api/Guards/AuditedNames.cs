@@ -28,8 +28,16 @@ internal readonly record struct AuditedNames(string? Kind, string? Text)
     internal static IEnumerable<AuditedNames> In(RequestErrors read, string? kind)
     {
         IEnumerable<(string? Kind, string Name)> named = read.Names.Select(one => (one.Kind ?? kind, one.Name));
-        IEnumerable<(string? Kind, string Name)> leased = read.Leases.Select(LeasedResource.Of).OfType<LeasedResource>().Select(one => ((string?)one.Kind, one.Name));
-        return named.Concat(leased).Distinct().GroupBy(one => one.Kind, one => one.Name).SelectMany(Split).DefaultIfEmpty(new AuditedNames(kind, null));
+        IEnumerable<(string? Kind, string Name)> leased = read
+            .Leases.Select(LeasedResource.Of)
+            .OfType<LeasedResource>()
+            .Select(one => ((string?)one.Kind, one.Name));
+        return named
+            .Concat(leased)
+            .Distinct()
+            .GroupBy(one => one.Kind, one => one.Name)
+            .SelectMany(Split)
+            .DefaultIfEmpty(new AuditedNames(kind, null));
     }
 
     private static IEnumerable<AuditedNames> Split(IGrouping<string?, string> names)

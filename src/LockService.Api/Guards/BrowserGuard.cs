@@ -10,8 +10,10 @@ namespace LockService.Api.Guards;
 internal sealed class BrowserGuard(RequestDelegate next, ApiOptions options)
 {
     /// <summary>Where callers must say who they are, a name of its own does not help a web page.</summary>
-    private readonly HostNames _hosts =
-        new(options.Access.IsOn && options.Guards.AllowedHosts.Count == 0 ? [HostNames.Any] : options.Guards.AllowedHosts, options.Access.IsOn || options.Access.Anonymous);
+    private readonly HostNames _hosts = new(
+        options.Access.IsOn && options.Guards.AllowedHosts.Count == 0 ? [HostNames.Any] : options.Guards.AllowedHosts,
+        options.Access.IsOn || options.Access.Anonymous
+    );
 
     public Task InvokeAsync(HttpContext context)
     {

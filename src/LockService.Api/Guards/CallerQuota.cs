@@ -15,15 +15,19 @@ internal sealed class CallerQuota
         (_what, _callers) = (what, PartitionedRateLimiter.Create(partition));
 
     /// <summary>At one moment.</summary>
-    internal static CallerQuota AtOnce(string what) => new(
-        what, caller => RateLimitPartition.GetConcurrencyLimiter(caller, one => new ConcurrencyLimiterOptions { PermitLimit = one.Limit }));
+    internal static CallerQuota AtOnce(string what) =>
+        new(what, caller =>
+            RateLimitPartition.GetConcurrencyLimiter(caller, one => new ConcurrencyLimiterOptions { PermitLimit = one.Limit })
+        );
 
     /// <summary>In a second, and as many at one moment.</summary>
-    internal static CallerQuota PerSecond(string what) => new(
-        what,
-        caller => RateLimitPartition.GetTokenBucketLimiter(
-            caller,
-            one => new TokenBucketRateLimiterOptions { TokenLimit = one.Limit, TokensPerPeriod = one.Limit, ReplenishmentPeriod = TimeSpan.FromSeconds(1) }));
+    internal static CallerQuota PerSecond(string what) =>
+        new(what, caller => RateLimitPartition.GetTokenBucketLimiter(caller, one => new TokenBucketRateLimiterOptions
+            {
+                TokenLimit = one.Limit,
+                TokensPerPeriod = one.Limit,
+                ReplenishmentPeriod = TimeSpan.FromSeconds(1),
+            }));
 
     /// <summary>Takes one. What was taken under another limit does not count.</summary>
     /// <returns>Gives it back when it is disposed.</returns>

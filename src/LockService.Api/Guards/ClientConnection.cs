@@ -34,7 +34,10 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
     {
         PipeReader input = connection.Transport.Input;
         CancellationToken closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
-        using CancellationTokenRegistration registration = closing.UnsafeRegister(static input => ((PipeReader)input!).CancelPendingRead(), input);
+        using CancellationTokenRegistration registration = closing.UnsafeRegister(
+            static input => ((PipeReader)input!).CancelPendingRead(),
+            input
+        );
         try
         {
             ReadResult read = await input.ReadAsync(CancellationToken.None);
@@ -64,7 +67,9 @@ internal sealed class ClientConnection(ConnectionAdmission admission, Connection
     {
         if (!_isAdmitted)
         {
-            _isAdmitted = admission.TryAdmit(this) ? true : throw new ProblemException(new QuotaExceeded("connections", admission.Limit, admission.Limit));
+            _isAdmitted = admission.TryAdmit(this)
+                ? true
+                : throw new ProblemException(new QuotaExceeded("connections", admission.Limit, admission.Limit));
         }
     }
 

@@ -53,7 +53,9 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
         var client = new ClientConnection(this, connection, SourceOf(connection.RemoteEndPoint));
         connection.Features.Set(client);
         connection.Features.Set<IDecrementConcurrentConnectionCountFeature>(client);
-        connection.Features.GetRequiredFeature<IConnectionHeartbeatFeature>().OnHeartbeat(static client => ((ClientConnection)client).CountSecond(), client);
+        connection
+            .Features.GetRequiredFeature<IConnectionHeartbeatFeature>()
+            .OnHeartbeat(static client => ((ClientConnection)client).CountSecond(), client);
         if (Add(client) is { } surplus)
         {
             surplus.Abort();
@@ -196,7 +198,11 @@ internal sealed partial class ConnectionAdmission(long limit, TimeProvider clock
 
     private static partial class Log
     {
-        [LoggerMessage(1, LogLevel.Warning, "There are so many connections without a request that new ones take their places. {Address} has more of them than others: block it if it is no client of yours")]
+        [LoggerMessage(
+            1,
+            LogLevel.Warning,
+            "There are so many connections without a request that new ones take their places. {Address} has more of them than others: block it if it is no client of yours"
+        )]
         internal static partial void Full(ILogger log, IPAddress address);
     }
 }

@@ -11,7 +11,16 @@ internal static class GuardSetup
 
     private static readonly string[] s_exposedHeaders =
     [
-        "ETag", "Idempotency-Record", "Idempotency-Replayed", "Location", "RateLimit", "RateLimit-Policy", "Retry-After", "WWW-Authenticate", "X-Config-Version", "X-Request-Id",
+        "ETag",
+        "Idempotency-Record",
+        "Idempotency-Replayed",
+        "Location",
+        "RateLimit",
+        "RateLimit-Policy",
+        "Retry-After",
+        "WWW-Authenticate",
+        "X-Config-Version",
+        "X-Request-Id",
     ];
 
     internal static void AddGuards(this WebApplicationBuilder builder, GuardOptions options)
@@ -56,8 +65,13 @@ internal static class GuardSetup
     }
 
     /// <summary>No credentials of the browser's own: a page says who asks in a header that it sets itself.</summary>
-    private static void Allow(CorsPolicyBuilder policy, GuardOptions options) => policy
-        .WithOrigins([.. options.AllowedOrigins]).AllowAnyMethod().AllowAnyHeader().WithExposedHeaders(s_exposedHeaders).SetPreflightMaxAge(s_preflightAge);
+    private static void Allow(CorsPolicyBuilder policy, GuardOptions options) =>
+        policy
+            .WithOrigins([.. options.AllowedOrigins])
+            .AllowAnyMethod()
+            .AllowAnyHeader()
+            .WithExposedHeaders(s_exposedHeaders)
+            .SetPreflightMaxAge(s_preflightAge);
 
     private static void Believe(ForwardedHeadersOptions forwarded, GuardOptions options)
     {
@@ -70,6 +84,7 @@ internal static class GuardSetup
 
         // As many proxies as trust each other. Without any, the framework would believe all.
         forwarded.ForwardLimit = null;
-        forwarded.ForwardedHeaders = options.TrustedProxies.Count > 0 ? ForwardedHeaders.XForwardedFor | ForwardedHeaders.XForwardedProto : ForwardedHeaders.None;
+        forwarded.ForwardedHeaders =
+            options.TrustedProxies.Count > 0 ? ForwardedHeaders.XForwardedFor | ForwardedHeaders.XForwardedProto : ForwardedHeaders.None;
     }
 }

@@ -72,7 +72,8 @@ internal sealed partial class UnreadAnswers(GuardOptions options, TimeProvider c
                 ((CallerTurn)turn).Dispose();
                 return Task.CompletedTask;
             },
-            turn);
+            turn
+        );
     }
 
     /// <summary>Writes a body as fast as the caller reads it. One who is too slow is cut off.</summary>

@@ -23,11 +23,17 @@ internal sealed class AccessSettings(Func<string, string?> text, Func<string, bo
         {
             KeyFile = ReadFile(KeyFile, path => PrincipalFile.Parse(ReloadedFile<KeyRing>.ReadBytes(path))),
             Tokens = ReadTokens(),
-            ClientAuthorityFile = ReadFile(ClientAuthorityFile, path => CertificateAuthentication.ReadAuthorities(ReloadedFile<ClientAuthorities>.ReadBytes(path))),
+            ClientAuthorityFile = ReadFile(ClientAuthorityFile, path =>
+                CertificateAuthentication.ReadAuthorities(ReloadedFile<ClientAuthorities>.ReadBytes(path))
+            ),
             Public = ReadPublic(defaults.Public),
             Anonymous = isOn(Anonymous),
         };
-        Report(options.ClientAuthorityFile is null || options.KeyFile is not null, ClientAuthorityFile, $"it is of no use without {KeyFile}, which tells whose certificates they are.");
+        Report(
+            options.ClientAuthorityFile is null || options.KeyFile is not null,
+            ClientAuthorityFile,
+            $"it is of no use without {KeyFile}, which tells whose certificates they are."
+        );
         Report(!options.Anonymous || !options.IsOn, Anonymous, "it cannot be true where callers are asked who they are.");
         return options;
     }
@@ -46,14 +52,26 @@ internal sealed class AccessSettings(Func<string, string?> text, Func<string, bo
         };
         if (options is { Authority: null, KeyFile: null })
         {
-            Report(options.Audience.Length == 0 && options.Issuer is null, TokenAudience, $"tokens need {TokenAuthority} or {TokenKeyFile}, too.");
+            Report(
+                options.Audience.Length == 0 && options.Issuer is null,
+                TokenAudience,
+                $"tokens need {TokenAuthority} or {TokenKeyFile}, too."
+            );
             return null;
         }
 
         Report(options.Authority is null || options.KeyFile is null, TokenKeyFile, $"it cannot be given together with {TokenAuthority}.");
-        Report(options.Authority?.StartsWith("https://", StringComparison.Ordinal) ?? true, TokenAuthority, $"'{options.Authority}' does not begin with https://.");
+        Report(
+            options.Authority?.StartsWith("https://", StringComparison.Ordinal) ?? true,
+            TokenAuthority,
+            $"'{options.Authority}' does not begin with https://."
+        );
         Report(options.Audience.Length > 0, TokenAudience, "it is missing: tokens for other services must not count here.");
-        Report(options.Authority is not null || options.Issuer is not null, TokenIssuer, $"it is missing, and {TokenKeyFile} does not tell it.");
+        Report(
+            options.Authority is not null || options.Issuer is not null,
+            TokenIssuer,
+            $"it is missing, and {TokenKeyFile} does not tell it."
+        );
         return options;
     }
 
@@ -67,7 +85,11 @@ internal sealed class AccessSettings(Func<string, string?> text, Func<string, bo
         var areas = new HashSet<PublicArea>();
         foreach (string word in given.Split(',', StringSplitOptions.TrimEntries).Where(word => word != "none"))
         {
-            Report(Enum.TryParse(word, ignoreCase: true, out PublicArea area) && Enum.IsDefined(area), "Public", $"'{word}' is neither probes nor document nor console nor metrics, nor none.");
+            Report(
+                Enum.TryParse(word, ignoreCase: true, out PublicArea area) && Enum.IsDefined(area),
+                "Public",
+                $"'{word}' is neither probes nor document nor console nor metrics, nor none."
+            );
             areas.Add(area);
         }
 

@@ -27,15 +27,24 @@ internal static class BackupCommand
             [Backup, var file, "--from", var data, "--from", var logs] => NodeBackup.Write([data, logs], file),
             [Restore, var file, "--to", var directory] => NodeBackup.RestoreNode(file, directory),
             [Restore, var file, ToZooKeeper, var directory] => NodeBackup.RestoreEnsemble(file, directory),
-            _ => throw new StartupException(
-            [
-                "backup NEW-FILE --from DATA-DIRECTORY", "backup NEW-FILE --from ZOOKEEPER-DATADIR [--from ZOOKEEPER-DATALOGDIR]",
-                "restore FILE --to NEW-DATA-DIRECTORY", "restore FILE --to-zookeeper NEW-DIRECTORY",
+            _ => throw new StartupException([
+                "backup NEW-FILE --from DATA-DIRECTORY",
+                "backup NEW-FILE --from ZOOKEEPER-DATADIR [--from ZOOKEEPER-DATALOGDIR]",
+                "restore FILE --to NEW-DATA-DIRECTORY",
+                "restore FILE --to-zookeeper NEW-DIRECTORY",
             ]),
         };
-        Console.WriteLine(args.Contains(Json)
-            ? new JsonObject { ["path"] = moved.Path, ["nodes"] = moved.Nodes, ["bytes"] = moved.Bytes, ["changedAt"] = moved.ChangedAt.UtcDateTime }.ToJsonString()
-            : $"{moved.Nodes} nodes, {Math.Max(1, moved.Bytes >> 20)} MiB in memory, are in {moved.Path}. The last change was made at {moved.ChangedAt:yyyy-MM-dd HH:mm:ss} UTC.");
+        Console.WriteLine(
+            args.Contains(Json)
+                ? new JsonObject
+                {
+                    ["path"] = moved.Path,
+                    ["nodes"] = moved.Nodes,
+                    ["bytes"] = moved.Bytes,
+                    ["changedAt"] = moved.ChangedAt.UtcDateTime,
+                }.ToJsonString()
+                : $"{moved.Nodes} nodes, {Math.Max(1, moved.Bytes >> 20)} MiB in memory, are in {moved.Path}. The last change was made at {moved.ChangedAt:yyyy-MM-dd HH:mm:ss} UTC."
+        );
         foreach (string warning in args[0] == Restore ? Warnings(moved, args.Contains(ToZooKeeper)) : [])
         {
             Console.Error.WriteLine(warning);

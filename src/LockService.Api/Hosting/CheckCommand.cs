@@ -46,16 +46,26 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         foreach (string address in ListenAddresses.Read(configuration))
         {
             bool isSecure = address.StartsWith("https:", StringComparison.OrdinalIgnoreCase);
-            if (isSecure && !configuration.GetSection("Kestrel").AsEnumerable().Any(one => one.Key.Contains(":Certificate", StringComparison.OrdinalIgnoreCase)))
+            if (
+                isSecure
+                && !configuration
+                    .GetSection("Kestrel")
+                    .AsEnumerable()
+                    .Any(one => one.Key.Contains(":Certificate", StringComparison.OrdinalIgnoreCase))
+            )
             {
-                report.Fail($"{address} needs a certificate: set Kestrel__Certificates__Default__Path and Kestrel__Certificates__Default__KeyPath.");
+                report.Fail(
+                    $"{address} needs a certificate: set Kestrel__Certificates__Default__Path and Kestrel__Certificates__Default__KeyPath."
+                );
             }
 
             if (ListenAddresses.IsOpen(address) && (access.Anonymous || !isSecure))
             {
-                report.Warn(access.Anonymous
-                    ? $"Whoever reaches {address} may do everything. Set LockService__KeyFile and give callers keys."
-                    : $"Keys and lease ids travel to {address} in clear. Use https, unless the network encrypts.");
+                report.Warn(
+                    access.Anonymous
+                        ? $"Whoever reaches {address} may do everything. Set LockService__KeyFile and give callers keys."
+                        : $"Keys and lease ids travel to {address} in clear. Use https, unless the network encrypts."
+                );
             }
         }
     }
@@ -64,8 +74,14 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
     {
         try
         {
-            DateTimeOffset end = ServerCertificate.Read(ReloadedFile<ServerCertificate>.ReadBytes(files.Path), null, files.KeyPath, files.Password).Context.TargetCertificate.NotAfter;
-            report.Judge(end - clock.GetUtcNow() > s_renewalTime, $"The certificate {files.Path} is valid until {end:u}.", "Callers refuse it after that. Replace it.");
+            DateTimeOffset end = ServerCertificate
+                .Read(ReloadedFile<ServerCertificate>.ReadBytes(files.Path), null, files.KeyPath, files.Password)
+                .Context.TargetCertificate.NotAfter;
+            report.Judge(
+                end - clock.GetUtcNow() > s_renewalTime,
+                $"The certificate {files.Path} is valid until {end:u}.",
+                "Callers refuse it after that. Replace it."
+            );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {
@@ -77,10 +93,16 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
     {
         // As many WebSockets as other connections.
         long needed = (2 * connections) + OwnFiles;
-        string? line = File.Exists(Limits) ? File.ReadLines(Limits).FirstOrDefault(one => one.StartsWith("Max open files", StringComparison.Ordinal)) : null;
+        string? line = File.Exists(Limits)
+            ? File.ReadLines(Limits).FirstOrDefault(one => one.StartsWith("Max open files", StringComparison.Ordinal))
+            : null;
         if (long.TryParse(line?.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3], CultureInfo.InvariantCulture, out long limit))
         {
-            report.Judge(limit >= needed, $"The process may open {limit} files, and needs up to {needed}.", "Raise LimitNOFILE or ulimit -n, or lower LockService__MaxConnections.");
+            report.Judge(
+                limit >= needed,
+                $"The process may open {limit} files, and needs up to {needed}.",
+                "Raise LimitNOFILE or ulimit -n, or lower LockService__MaxConnections."
+            );
         }
     }
 
@@ -90,7 +112,8 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
         report.Judge(
             memory >= 2 * node.MaxBytes,
             $"The process may have a heap of {memory >> 20} MiB, and the embedded store {node.MaxBytes >> 20} MiB of it.",
-            "Callers who fill the store can end the process. Give it twice as much as LockService__EmbeddedMaxMegabytes.");
+            "Callers who fill the store can end the process. Give it twice as much as LockService__EmbeddedMaxMegabytes."
+        );
         if (node.Directory is not { } directory)
         {
             report.Warn("The state is in memory, and gone when the service ends.");
@@ -105,7 +128,11 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
 
         try
         {
-            using FileStream probe = File.Create(Path.Combine(directory, $"check-{Path.GetRandomFileName()}"), 4096, FileOptions.DeleteOnClose);
+            using FileStream probe = File.Create(
+                Path.Combine(directory, $"check-{Path.GetRandomFileName()}"),
+                4096,
+                FileOptions.DeleteOnClose
+            );
             await report.MeasureAsync($"the disk of {node.Directory}", async () =>
             {
                 await probe.WriteAsync(new byte[4096]);

@@ -48,6 +48,7 @@ internal sealed class CheckReport(TextWriter output, TimeProvider clock)
         Judge(
             times[Writes / 2] <= s_slowWrite,
             $"A write to {target} takes {times[Writes / 2].TotalMilliseconds:0.0} ms, the slowest of {Writes} took {times[^1].TotalMilliseconds:0.0} ms.",
-            "Every change waits for one. Give the store an SSD of its own, near the service.");
+            "Every change waits for one. Give the store an SSD of its own, near the service."
+        );
     }
 }

@@ -6,7 +6,14 @@ internal static class CommandLine
     /// <summary>What may be there besides the service's own settings.</summary>
     private static readonly HashSet<string> s_ofFramework = new(StringComparer.OrdinalIgnoreCase)
     {
-        "urls", "http_ports", "https_ports", "Kestrel", "Logging", "environment", "contentRoot", "applicationName",
+        "urls",
+        "http_ports",
+        "https_ports",
+        "Kestrel",
+        "Logging",
+        "environment",
+        "contentRoot",
+        "applicationName",
     };
 
     /// <returns>A line for each mistake.</returns>
@@ -32,5 +39,7 @@ internal static class CommandLine
 
     /// <summary>Whether a wrong name would be found among all other settings.</summary>
     private static bool IsSetting(string path, SettingNames names) =>
-        s_ofFramework.Contains(path.Split(':')[0]) || path.StartsWith("OTEL_", StringComparison.OrdinalIgnoreCase) || names.IsMeantForService(path, "");
+        s_ofFramework.Contains(path.Split(':')[0])
+        || path.StartsWith("OTEL_", StringComparison.OrdinalIgnoreCase)
+        || names.IsMeantForService(path, "");
 }

@@ -40,15 +40,21 @@ internal static class DeadPeerDetection
 
     private static volatile bool s_canLimitPauses = OperatingSystem.IsLinux();
 
-    internal static void Use(ListenOptions listen) => listen.Use(next => connection =>
-    {
-        if (connection.Features.Get<IConnectionSocketFeature>()?.Socket is { AddressFamily: AddressFamily.InterNetwork or AddressFamily.InterNetworkV6 } socket)
-        {
-            Watch(connection, socket);
-        }
+    internal static void Use(ListenOptions listen) =>
+        listen.Use(next =>
+            connection =>
+            {
+                if (
+                    connection.Features.Get<IConnectionSocketFeature>()?.Socket is
+                    { AddressFamily: AddressFamily.InterNetwork or AddressFamily.InterNetworkV6 } socket
+                )
+                {
+                    Watch(connection, socket);
+                }
 
-        return next(connection);
-    });
+                return next(connection);
+            }
+        );
 
     private static void Watch(ConnectionContext connection, Socket socket)
     {

@@ -23,8 +23,10 @@ internal static class EmbeddedStore
             string? mistake = e switch
             {
                 SocketException => $"EmbeddedPort: the service cannot listen at port {options.Port}: {e.Message}. Set another one.",
-                InvalidDataException => $"DataDirectory: {e.Message} Start on a backup (docs/moving.md), or on a directory that does not exist yet.",
-                UnauthorizedAccessException or IOException { HResult: ReadOnlyFileSystem } => $"DataDirectory: {CannotWrite(options.Directory)}",
+                InvalidDataException =>
+                    $"DataDirectory: {e.Message} Start on a backup (docs/moving.md), or on a directory that does not exist yet.",
+                UnauthorizedAccessException or IOException { HResult: ReadOnlyFileSystem } =>
+                    $"DataDirectory: {CannotWrite(options.Directory)}",
                 IOException when File.Exists(options.Directory) => $"DataDirectory: {options.Directory} is a file. Set a directory.",
                 IOException => $"DataDirectory: {e.Message}",
                 _ => null,
@@ -41,7 +43,9 @@ internal static class EmbeddedStore
     /// <summary>With the user's number: in a container it may have no name, and outside it has another one.</summary>
     internal static string CannotWrite(string? directory)
     {
-        string? uid = File.Exists(Status) ? File.ReadLines(Status).FirstOrDefault(line => line.StartsWith("Uid:", StringComparison.Ordinal))?.Split('\t')[2] : null;
+        string? uid = File.Exists(Status)
+            ? File.ReadLines(Status).FirstOrDefault(line => line.StartsWith("Uid:", StringComparison.Ordinal))?.Split('\t')[2]
+            : null;
         string user = uid is null ? Environment.UserName : $"{Environment.UserName} with uid {uid}".TrimStart();
         return $"the user {user} cannot write to {directory}. Give that to this user, mount a volume there, or set another directory.";
     }

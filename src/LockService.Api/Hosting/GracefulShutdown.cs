@@ -15,7 +15,12 @@ namespace LockService.Api.Hosting;
 /// </summary>
 /// <remarks>If systemd has started the service, it is told that it has started, and that it stops.</remarks>
 internal sealed class GracefulShutdown(
-    Coordination coordination, ApiOptions options, TimeProvider clock, IHostApplicationLifetime lifetime, ISystemdNotifier systemd) : IHostedLifecycleService
+    Coordination coordination,
+    ApiOptions options,
+    TimeProvider clock,
+    IHostApplicationLifetime lifetime,
+    ISystemdNotifier systemd
+) : IHostedLifecycleService
 {
     /// <summary>How long steps 2 and 3 may take together; the rest of the time is for the last two.</summary>
     internal static readonly TimeSpan RequestDeadline = TimeSpan.FromSeconds(6);

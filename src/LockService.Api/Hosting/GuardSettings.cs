@@ -8,15 +8,17 @@ namespace LockService.Api.Hosting;
 /// <param name="addMistake">Takes the setting and what is wrong with it.</param>
 internal sealed class GuardSettings(Func<string, string?> text, Action<string, string> addMistake)
 {
-    internal GuardOptions Read() => new()
-    {
-        AllowedHosts = ReadList("AllowedHosts", AsHost, "a host name without a port, such as locks.example.com, *.example.com, or *"),
-        AllowedOrigins = ReadList("AllowedOrigins", AsOrigin, "an origin, such as https://tools.example.com"),
-        TrustedProxies = ReadList("TrustedProxies", AsNetwork, "an address or a network, such as 10.0.0.7 or 10.1.0.0/16"),
-    };
+    internal GuardOptions Read() =>
+        new()
+        {
+            AllowedHosts = ReadList("AllowedHosts", AsHost, "a host name without a port, such as locks.example.com, *.example.com, or *"),
+            AllowedOrigins = ReadList("AllowedOrigins", AsOrigin, "an origin, such as https://tools.example.com"),
+            TrustedProxies = ReadList("TrustedProxies", AsNetwork, "an address or a network, such as 10.0.0.7 or 10.1.0.0/16"),
+        };
 
     private static string AsHost(string host) =>
-        host == HostNames.Any || Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host) != UriHostNameType.Unknown
+        host == HostNames.Any
+        || Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host) != UriHostNameType.Unknown
             ? host
             : throw new FormatException();
 
@@ -25,7 +27,9 @@ internal sealed class GuardSettings(Func<string, string?> text, Action<string, s
     {
         var uri = new Uri(origin);
         string written = uri.GetLeftPart(UriPartial.Authority);
-        return uri.Host.Length > 0 && string.Equals(written, origin, StringComparison.OrdinalIgnoreCase) ? written : throw new FormatException();
+        return uri.Host.Length > 0 && string.Equals(written, origin, StringComparison.OrdinalIgnoreCase)
+            ? written
+            : throw new FormatException();
     }
 
     private static IPNetwork AsNetwork(string network) =>

@@ -20,15 +20,20 @@ internal static class HealthCommand
         }
 
         // Plain HTTP if there is a choice: a handshake costs more than all else.
-        BindingAddress address = ListenAddresses.Read(ServiceDefaults.CreateBuilder(settings).Configuration)
-            .DefaultIfEmpty(ListenAddresses.Default).Select(BindingAddress.Parse).MinBy(one => one.Scheme.Length)!;
+        BindingAddress address = ListenAddresses
+            .Read(ServiceDefaults.CreateBuilder(settings).Configuration)
+            .DefaultIfEmpty(ListenAddresses.Default)
+            .Select(BindingAddress.Parse)
+            .MinBy(one => one.Scheme.Length)!;
         using var http = new HttpClient(HandlerFor(address)) { Timeout = s_timeout };
         try
         {
             using HttpResponseMessage answer = await http.GetAsync(new Uri($"{address.Scheme}://localhost/readyz"));
             return answer.StatusCode == HttpStatusCode.OK
                 ? true
-                : throw new StartupException([$"{address}/readyz answers {(int)answer.StatusCode}: {await answer.Content.ReadAsStringAsync()}"]);
+                : throw new StartupException([
+                    $"{address}/readyz answers {(int)answer.StatusCode}: {await answer.Content.ReadAsStringAsync()}",
+                ]);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
         {
@@ -36,23 +41,29 @@ internal static class HealthCommand
         }
     }
 
-    [SuppressMessage("Security", "CA5359", Justification = "It asks this machine and sends no secret. The certificate is for the name by which others call.")]
-    private static SocketsHttpHandler HandlerFor(BindingAddress address) => new()
-    {
-        UseProxy = false,
-        SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true },
-        ConnectCallback = async (_, cancellationToken) =>
+    [SuppressMessage(
+        "Security",
+        "CA5359",
+        Justification = "It asks this machine and sends no secret. The certificate is for the name by which others call."
+    )]
+    private static SocketsHttpHandler HandlerFor(BindingAddress address) =>
+        new()
         {
-            EndPoint target = TargetOf(address);
-            var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
-            await socket.ConnectAsync(target, cancellationToken);
-            return new NetworkStream(socket, ownsSocket: true);
-        },
-    };
+            UseProxy = false,
+            SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true },
+            ConnectCallback = async (_, cancellationToken) =>
+            {
+                EndPoint target = TargetOf(address);
+                var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+                await socket.ConnectAsync(target, cancellationToken);
+                return new NetworkStream(socket, ownsSocket: true);
+            },
+        };
 
     /// <summary>The server takes every name for the loopback, or for all addresses of the machine.</summary>
     private static EndPoint TargetOf(BindingAddress address) =>
         address.IsUnixPipe ? new UnixDomainSocketEndPoint(address.UnixPipePath)
-        : IPAddress.TryParse(address.Host, out IPAddress? ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any) ? new IPEndPoint(ip, address.Port)
+        : IPAddress.TryParse(address.Host, out IPAddress? ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any)
+            ? new IPEndPoint(ip, address.Port)
         : new IPEndPoint(IPAddress.Loopback, address.Port);
 }

@@ -23,7 +23,11 @@ internal static class HttpsSetup
         IConfigurationSection[] endpoints = [.. settings.GetSection("Endpoints").GetChildren()];
         foreach (CertificateFiles files in FilesIn(builder.Configuration))
         {
-            builder.Services.AddReloadedFile<ServerCertificate>(files.Path, (file, before, _) => ServerCertificate.Read(file, before, files.KeyPath, files.Password), files.Setting);
+            builder.Services.AddReloadedFile<ServerCertificate>(
+                files.Path,
+                (file, before, _) => ServerCertificate.Read(file, before, files.KeyPath, files.Password),
+                files.Setting
+            );
         }
 
         builder.WebHost.ConfigureKestrel(kestrel =>
@@ -57,13 +61,19 @@ internal static class HttpsSetup
 
     /// <summary>The certificates of the endpoints, and the one for all others.</summary>
     internal static IEnumerable<CertificateFiles> FilesIn(IConfiguration configuration) =>
-        configuration.GetSection("Kestrel:Endpoints").GetChildren().Select(CertificateOf).Append(configuration.GetSection("Kestrel:Certificates:Default"))
-            .Where(one => PathIn(one, "Path") is not null).Select(one => new CertificateFiles(one.Path, PathIn(one, "Path")!, PathIn(one, "KeyPath"), one["Password"]));
+        configuration
+            .GetSection("Kestrel:Endpoints")
+            .GetChildren()
+            .Select(CertificateOf)
+            .Append(configuration.GetSection("Kestrel:Certificates:Default"))
+            .Where(one => PathIn(one, "Path") is not null)
+            .Select(one => new CertificateFiles(one.Path, PathIn(one, "Path")!, PathIn(one, "KeyPath"), one["Password"]));
 
     private static IConfigurationSection CertificateOf(IConfigurationSection endpoint) => endpoint.GetSection("Certificate");
 
     /// <summary>Relative to the program, as Kestrel has it.</summary>
-    private static string? PathIn(IConfigurationSection certificate, string key) => certificate[key] is { Length: > 0 } path ? Path.Combine(AppContext.BaseDirectory, path) : null;
+    private static string? PathIn(IConfigurationSection certificate, string key) =>
+        certificate[key] is { Length: > 0 } path ? Path.Combine(AppContext.BaseDirectory, path) : null;
 
     /// <summary>A selector of certificates would not do: it cannot send those that lead to the authority.</summary>
     private static void Present(IConfigurationSection certificate, HttpsConnectionAdapterOptions https, IServiceProvider services)

@@ -15,7 +15,11 @@ internal static class ListenAddresses
         string[] urls = Split(configuration["urls"]);
         return endpoints.Length > 0 ? endpoints
             : urls.Length > 0 ? urls
-            : [.. Split(configuration["http_ports"]).Select(port => $"http://*:{port}"), .. Split(configuration["https_ports"]).Select(port => $"https://*:{port}")];
+            :
+            [
+                .. Split(configuration["http_ports"]).Select(port => $"http://*:{port}"),
+                .. Split(configuration["https_ports"]).Select(port => $"https://*:{port}"),
+            ];
     }
 
     internal static bool IsValid(string address)
@@ -34,7 +38,8 @@ internal static class ListenAddresses
     internal static bool IsOpen(string address)
     {
         var parsed = BindingAddress.Parse(address);
-        bool isLocal = parsed.IsUnixPipe
+        bool isLocal =
+            parsed.IsUnixPipe
             || parsed.IsNamedPipe
             || string.Equals(parsed.Host, "localhost", StringComparison.OrdinalIgnoreCase)
             || parsed.Host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
@@ -47,5 +52,6 @@ internal static class ListenAddresses
         $"Whoever reaches {address} could do everything: the service asks nobody who they are. Set LockService__KeyFile and give callers keys, "
         + "or listen on 127.0.0.1, or say that this is right by LockService__Anonymous=true.";
 
-    private static string[] Split(string? list) => (list ?? "").Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+    private static string[] Split(string? list) =>
+        (list ?? "").Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 }

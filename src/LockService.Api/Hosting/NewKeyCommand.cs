@@ -21,7 +21,14 @@ internal static class NewKeyCommand
         string line = args switch
         {
             [_] => PrincipalFile.Write(entry),
-            [_, var name] when CallerIdentity.IsName(name) && name[0] != '-' => PrincipalFile.Write(new Principal { Name = name, Keys = [entry], Permissions = [] }),
+            [_, var name] when CallerIdentity.IsName(name) && name[0] != '-' => PrincipalFile.Write(
+                new Principal
+                {
+                    Name = name,
+                    Keys = [entry],
+                    Permissions = [],
+                }
+            ),
             _ => throw new StartupException(["LockService.Api.dll new-key [NAME-OF-A-NEW-PRINCIPAL]"]),
         };
         Console.WriteLine(key);

@@ -35,9 +35,15 @@ internal sealed class SecuritySettings(Func<string, string?> text, Func<string, 
         bool keyAlone = options.ClientKeyFile is not null && options.ClientCertificateFile is null;
         Report(!keyAlone, KeyFile, $"it is of no use without {CertificateFile}.");
         Report(
-            options.ServerName is not { } name || Uri.CheckHostName(name) != UriHostNameType.Unknown, CertificateName, $"'{options.ServerName}' is not a host name.");
+            options.ServerName is not { } name || Uri.CheckHostName(name) != UriHostNameType.Unknown,
+            CertificateName,
+            $"'{options.ServerName}' is not a host name."
+        );
         Check(AuthorityFile, new TlsOptions { AuthorityFile = options.AuthorityFile });
-        Check(CertificateFile, new TlsOptions { ClientCertificateFile = options.ClientCertificateFile, ClientKeyFile = options.ClientKeyFile });
+        Check(
+            CertificateFile,
+            new TlsOptions { ClientCertificateFile = options.ClientCertificateFile, ClientKeyFile = options.ClientKeyFile }
+        );
         return options;
     }
 
@@ -47,8 +53,17 @@ internal sealed class SecuritySettings(Func<string, string?> text, Func<string, 
         UserPassword? sasl = ReadUser("ZooKeeperSasl");
         bool inClear = isOn(PasswordsInClear);
         bool revealed = (digest ?? sasl) is not null && !encrypted && !inClear;
-        Report(!revealed, PasswordsInClear, $"passwords are not sent without {Tls}=true, unless this is true because nobody else can listen.");
-        return new CredentialOptions { Digest = digest is null ? [] : [digest], Sasl = sasl, AllowPasswordsWithoutTls = inClear };
+        Report(
+            !revealed,
+            PasswordsInClear,
+            $"passwords are not sent without {Tls}=true, unless this is true because nobody else can listen."
+        );
+        return new CredentialOptions
+        {
+            Digest = digest is null ? [] : [digest],
+            Sasl = sasl,
+            AllowPasswordsWithoutTls = inClear,
+        };
     }
 
     private UserPassword? ReadUser(string prefix)
@@ -83,8 +98,11 @@ internal sealed class SecuritySettings(Func<string, string?> text, Func<string, 
         {
             bool isUser = e.ParamName == "user";
             addMistake(
-                isUser ? userKey : file is null ? passwordKey : fileKey,
-                isUser ? $"'{user}' is not printable ASCII without a colon." : "the password is not printable ASCII, or is empty.");
+                isUser ? userKey
+                    : file is null ? passwordKey
+                    : fileKey,
+                isUser ? $"'{user}' is not printable ASCII without a colon." : "the password is not printable ASCII, or is empty."
+            );
         }
 
         return null;

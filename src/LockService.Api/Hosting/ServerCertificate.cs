@@ -33,7 +33,12 @@ internal sealed class ServerCertificate
 
         try
         {
-            return new ServerCertificate(digest, keyFile is null ? ReadPkcs12(file, password) : ReadPem(Encoding.UTF8.GetString(file), Encoding.UTF8.GetString(key), password));
+            return new ServerCertificate(
+                digest,
+                keyFile is null
+                    ? ReadPkcs12(file, password)
+                    : ReadPem(Encoding.UTF8.GetString(file), Encoding.UTF8.GetString(key), password)
+            );
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
@@ -45,11 +50,19 @@ internal sealed class ServerCertificate
     {
         var chain = new X509Certificate2Collection();
         chain.ImportFromPem(certificates);
-        X509Certificate2 own = password is null ? X509Certificate2.CreateFromPem(certificates, key) : X509Certificate2.CreateFromEncryptedPem(certificates, key, password);
+        X509Certificate2 own = password is null
+            ? X509Certificate2.CreateFromPem(certificates, key)
+            : X509Certificate2.CreateFromEncryptedPem(certificates, key, password);
         // Windows does not serve with a key that was never in a store.
-        return SslStreamCertificateContext.Create(OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own, chain);
+        return SslStreamCertificateContext.Create(
+            OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own,
+            chain
+        );
     }
 
     private static SslStreamCertificateContext ReadPkcs12(byte[] file, string? password) =>
-        SslStreamCertificateContext.Create(X509CertificateLoader.LoadPkcs12(file, password), X509CertificateLoader.LoadPkcs12Collection(file, password));
+        SslStreamCertificateContext.Create(
+            X509CertificateLoader.LoadPkcs12(file, password),
+            X509CertificateLoader.LoadPkcs12Collection(file, password)
+        );
 }

@@ -11,7 +11,10 @@ namespace LockService.Api.Hosting;
 /// code: a broken request line, <c>%00</c> in a path, headers that are too long. The server announces each as a diagnostic event before
 /// it answers, which is the only place to add to that answer.
 /// </summary>
-internal sealed class ServerRejections(DiagnosticListener diagnostics) : IHostedService, IObserver<KeyValuePair<string, object?>>, IDisposable
+internal sealed class ServerRejections(DiagnosticListener diagnostics)
+    : IHostedService,
+        IObserver<KeyValuePair<string, object?>>,
+        IDisposable
 {
     private const string EventName = "Microsoft.AspNetCore.Server.Kestrel.BadRequest";
 
@@ -27,28 +30,30 @@ internal sealed class ServerRejections(DiagnosticListener diagnostics) : IHosted
 
     public void OnNext(KeyValuePair<string, object?> value)
     {
-        if (value.Value is IFeatureCollection features
+        if (
+            value.Value is IFeatureCollection features
             && features.Get<IBadRequestExceptionFeature>()?.Error is BadHttpRequestException error
             && features.Get<IHttpResponseFeature>() is { HasStarted: false } response
             && features.Get<IHttpResponseBodyFeature>() is { } body
-            && features.Get<IConnectionTransportFeature>()?.Transport.Output is { } output)
+            && features.Get<IConnectionTransportFeature>()?.Transport.Output is { } output
+        )
         {
             _ = AnswerAsync(response, body, output, error);
         }
     }
 
-    public void OnCompleted()
-    {
-    }
+    public void OnCompleted() { }
 
-    public void OnError(Exception error)
-    {
-    }
+    public void OnError(Exception error) { }
 
     public void Dispose() => _subscription?.Dispose();
 
     private static async Task AnswerAsync(
-        IHttpResponseFeature response, IHttpResponseBodyFeature body, PipeWriter output, BadHttpRequestException error)
+        IHttpResponseFeature response,
+        IHttpResponseBodyFeature body,
+        PipeWriter output,
+        BadHttpRequestException error
+    )
     {
         ProblemResult problem = ProblemMapper.FromBadRequest(error.StatusCode, error.Message);
         byte[] json = problem.ToJson(ActivityTraceId.CreateRandom().ToHexString());

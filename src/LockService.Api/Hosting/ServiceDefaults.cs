@@ -65,12 +65,20 @@ internal static class ServiceDefaults
     /// The level of the first one also decides whether every request gets an activity, wanted or not.
     /// </summary>
     private static readonly string[] s_indiscreet =
-        ["Microsoft.AspNetCore.Hosting.Diagnostics", "Microsoft.AspNetCore.Routing.Matching.DfaMatcher", "Microsoft.AspNetCore.Server.Kestrel.BadRequests"];
+    [
+        "Microsoft.AspNetCore.Hosting.Diagnostics",
+        "Microsoft.AspNetCore.Routing.Matching.DfaMatcher",
+        "Microsoft.AspNetCore.Server.Kestrel.BadRequests",
+    ];
 
     internal static WebApplicationBuilder CreateBuilder(string[] args)
     {
         // appsettings.json lies beside the program, from wherever that is started. Nothing watches it: what may change is in the file of settings.
-        var options = new WebApplicationOptions { Args = ["--hostBuilder:reloadConfigOnChange=false", .. args], ContentRootPath = AppContext.BaseDirectory };
+        var options = new WebApplicationOptions
+        {
+            Args = ["--hostBuilder:reloadConfigOnChange=false", .. args],
+            ContentRootPath = AppContext.BaseDirectory,
+        };
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(options);
         ((IConfigurationBuilder)builder.Configuration).Sources.Insert(0, new MemoryConfigurationSource { InitialData = s_defaults });
         return builder;
@@ -98,8 +106,11 @@ internal static class ServiceDefaults
     internal static void HidePaths<TProvider>(this WebApplicationBuilder builder)
         where TProvider : ILoggerProvider =>
         // The last rule for a category of this provider counts.
-        builder.Services.PostConfigure<LoggerFilterOptions>(filter => Array.ForEach(
-            s_indiscreet, category => filter.Rules.Add(new LoggerFilterRule(typeof(TProvider).FullName, category, LogLevel.None, null))));
+        builder.Services.PostConfigure<LoggerFilterOptions>(filter =>
+            Array.ForEach(s_indiscreet, category =>
+                filter.Rules.Add(new LoggerFilterRule(typeof(TProvider).FullName, category, LogLevel.None, null))
+            )
+        );
 
     internal static void AddCoordination(this WebApplicationBuilder builder, ApiOptions options)
     {
@@ -112,7 +123,8 @@ internal static class ServiceDefaults
         {
             // Disposed of after the coordination, which needs it and is made later.
             builder.Services.AddSingleton(services =>
-                EmbeddedStore.Open(node, services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<ZooKeeperNode>>()));
+                EmbeddedStore.Open(node, services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<ZooKeeperNode>>())
+            );
         }
         else if (coordination.Tls is null)
         {
@@ -121,10 +133,15 @@ internal static class ServiceDefaults
 
         builder.Services.AddSingleton(services => new Coordination(
             services.GetService<ZooKeeperNode>() is { } inside
-                ? coordination with { InProcess = inside.Connect, ZooKeeperMegabytes = (int)(options.Node!.MaxBytes >> 20) }
+                ? coordination with
+                {
+                    InProcess = inside.Connect,
+                    ZooKeeperMegabytes = (int)(options.Node!.MaxBytes >> 20),
+                }
                 : coordination,
             services.GetRequiredService<TimeProvider>(),
-            services.GetRequiredService<ILoggerFactory>()));
+            services.GetRequiredService<ILoggerFactory>()
+        ));
         builder.Services.AddSingleton<ISystemdNotifier, SystemdNotifier>();
         if (SystemdWatchdog.Timeout is not null)
         {
@@ -135,20 +152,21 @@ internal static class ServiceDefaults
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = GracefulShutdown.RequestDeadline);
     }
 
-    internal static void AddContractJson(this WebApplicationBuilder builder) => builder.Services.Configure<JsonOptions>(json =>
-    {
-        JsonSerializerOptions contract = ContractJson.Options;
-        json.SerializerOptions.TypeInfoResolverChain.Insert(0, contract.TypeInfoResolver!);
-        foreach (JsonConverter converter in contract.Converters)
+    internal static void AddContractJson(this WebApplicationBuilder builder) =>
+        builder.Services.Configure<JsonOptions>(json =>
         {
-            json.SerializerOptions.Converters.Add(converter);
-        }
+            JsonSerializerOptions contract = ContractJson.Options;
+            json.SerializerOptions.TypeInfoResolverChain.Insert(0, contract.TypeInfoResolver!);
+            foreach (JsonConverter converter in contract.Converters)
+            {
+                json.SerializerOptions.Converters.Add(converter);
+            }
 
-        json.SerializerOptions.Encoder = contract.Encoder;
-        json.SerializerOptions.NumberHandling = contract.NumberHandling;
-        json.SerializerOptions.DefaultIgnoreCondition = contract.DefaultIgnoreCondition;
-        json.SerializerOptions.RespectNullableAnnotations = true;
-    });
+            json.SerializerOptions.Encoder = contract.Encoder;
+            json.SerializerOptions.NumberHandling = contract.NumberHandling;
+            json.SerializerOptions.DefaultIgnoreCondition = contract.DefaultIgnoreCondition;
+            json.SerializerOptions.RespectNullableAnnotations = true;
+        });
 
     internal static void AddKestrel(this WebApplicationBuilder builder, ApiOptions options)
     {
@@ -174,7 +192,10 @@ internal static class ServiceDefaults
             kestrel.AddServerHeader = false;
             // The server's own limit would cut everybody alike.
             var admission = new ConnectionAdmission(
-                options.MaxConnections, kestrel.ApplicationServices.GetRequiredService<TimeProvider>(), kestrel.ApplicationServices.GetRequiredService<ILogger<ConnectionAdmission>>());
+                options.MaxConnections,
+                kestrel.ApplicationServices.GetRequiredService<TimeProvider>(),
+                kestrel.ApplicationServices.GetRequiredService<ILogger<ConnectionAdmission>>()
+            );
             kestrel.ConfigureEndpointDefaults(endpoint =>
             {
                 endpoint.Use(next => connection => admission.ServeAsync(connection, next));
@@ -194,7 +215,10 @@ internal static class ServiceDefaults
             limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
             limits.MinRequestBodyDataRate = new MinDataRate(bytesPerSecond: 240, gracePeriod: TimeSpan.FromSeconds(5));
             // Longer answers have a deadline of their own.
-            limits.MinResponseDataRate = new MinDataRate(UnreadAnswers.LongBytes / UnreadAnswers.ReadingTime.TotalSeconds, gracePeriod: TimeSpan.FromSeconds(5));
+            limits.MinResponseDataRate = new MinDataRate(
+                UnreadAnswers.LongBytes / UnreadAnswers.ReadingTime.TotalSeconds,
+                gracePeriod: TimeSpan.FromSeconds(5)
+            );
         });
     }
 
@@ -208,7 +232,9 @@ internal static class ServiceDefaults
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.AccessDenied or SocketError.AddressNotAvailable)
         {
-            throw new StartupException([$"The service cannot listen at {address}: {e.Message}. Set another address, such as ASPNETCORE_URLS=http://127.0.0.1:8080."]);
+            throw new StartupException([
+                $"The service cannot listen at {address}: {e.Message}. Set another address, such as ASPNETCORE_URLS=http://127.0.0.1:8080.",
+            ]);
         }
 
         if (!onlyLoopback || socket.LocalEndPoint is not IPEndPoint bound || IPAddress.IsLoopback(bound.Address))

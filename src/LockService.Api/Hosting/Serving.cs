@@ -16,17 +16,20 @@ internal static partial class Serving
         ILogger log = app.Logger;
         ConsoleLoggerProvider console = app.Services.GetServices<ILoggerProvider>().OfType<ConsoleLoggerProvider>().Single();
         using var overdue = new CancellationTokenSource();
-        using CancellationTokenRegistration stopping = app.Lifetime.ApplicationStopping.Register(() => overdue.CancelAfter(GracefulShutdown.Deadline));
+        using CancellationTokenRegistration stopping = app.Lifetime.ApplicationStopping.Register(() =>
+            overdue.CancelAfter(GracefulShutdown.Deadline)
+        );
         try
         {
             // On another thread: exporters block theirs while they are disposed.
             return await Task.Run(async () =>
-            {
-                await using (app)
                 {
-                    return await ServeUntilEndAsync(app);
-                }
-            }).WaitAsync(overdue.Token);
+                    await using (app)
+                    {
+                        return await ServeUntilEndAsync(app);
+                    }
+                })
+                .WaitAsync(overdue.Token);
         }
         catch (OperationCanceledException) when (overdue.IsCancellationRequested)
         {

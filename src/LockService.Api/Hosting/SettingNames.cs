@@ -13,8 +13,14 @@ internal sealed partial class SettingNames(IConfiguration configuration)
     /// <summary>What the clients of the service read, and what <c>lockctl</c> tells the commands that it runs: they may be in the same environment.</summary>
     private static readonly HashSet<string> s_ofClients =
     [
-        "LOCKSERVICE_URL", "LOCKSERVICE_KEY", "LOCKSERVICE_KEY_FILE",
-        "LOCKSERVICE_NAME", "LOCKSERVICE_FENCING_TOKEN", "LOCKSERVICE_MEMBERS", "LOCKSERVICE_MESSAGE_ID", "LOCKSERVICE_DELIVERY",
+        "LOCKSERVICE_URL",
+        "LOCKSERVICE_KEY",
+        "LOCKSERVICE_KEY_FILE",
+        "LOCKSERVICE_NAME",
+        "LOCKSERVICE_FENCING_TOKEN",
+        "LOCKSERVICE_MEMBERS",
+        "LOCKSERVICE_MESSAGE_ID",
+        "LOCKSERVICE_DELIVERY",
     ];
 
     private readonly HashSet<string> _known = new(StringComparer.OrdinalIgnoreCase);
@@ -35,14 +41,20 @@ internal sealed partial class SettingNames(IConfiguration configuration)
         from setting in configuration.AsEnumerable()
         where setting.Value is { Length: > 0 } && IsMeantForService(setting.Key, setting.Value) && !IsKnown(setting.Key)
         let separator = IsVariable(setting.Key) ? "__" : ":"
-        select Unknown(setting.Key.Replace(":", separator, StringComparison.Ordinal), setting.Key[EndOfSection(setting.Key)..], Section + separator);
+        select Unknown(
+            setting.Key.Replace(":", separator, StringComparison.Ordinal),
+            setting.Key[EndOfSection(setting.Key)..],
+            Section + separator
+        );
 
     /// <param name="written">All that was given.</param>
     /// <param name="name">The part of it that should be one of the names.</param>
     /// <param name="prefix">What has to stand before a name there.</param>
     internal string Unknown(string written, string name, string prefix)
     {
-        string advice = Nearest(name) is { } known ? $"Did you mean {prefix}{known}?" : "Remove it, or find the right one in docs/configuration.md.";
+        string advice = Nearest(name) is { } known
+            ? $"Did you mean {prefix}{known}?"
+            : "Remove it, or find the right one in docs/configuration.md.";
         return $"{written}: there is no such setting. {advice}";
     }
 
@@ -65,18 +77,24 @@ internal sealed partial class SettingNames(IConfiguration configuration)
 
     private static int EndOfSection(string path) => HasPrefix(path) ? Section.Length : path.IndexOf(':', StringComparison.Ordinal);
 
-    private bool IsKnown(string path) => path.StartsWith($"{Section}:", StringComparison.OrdinalIgnoreCase) && _known.Contains(path[(Section.Length + 1)..]);
+    private bool IsKnown(string path) =>
+        path.StartsWith($"{Section}:", StringComparison.OrdinalIgnoreCase) && _known.Contains(path[(Section.Length + 1)..]);
 
     private string? Nearest(string name)
     {
         string given = Separators().Replace(name, "").ToUpperInvariant();
-        return (from known in _known
-                let whole = known.ToUpperInvariant()
-                let distance = Distance(given, whole)
-                where given.Length > 2
-                where distance <= Math.Min(2, given.Length / 3) || given.StartsWith(whole, StringComparison.Ordinal) || whole.StartsWith(given, StringComparison.Ordinal)
-                orderby distance, known.Length
-                select known).FirstOrDefault();
+        return (
+            from known in _known
+            let whole = known.ToUpperInvariant()
+            let distance = Distance(given, whole)
+            where given.Length > 2
+            where
+                distance <= Math.Min(2, given.Length / 3)
+                || given.StartsWith(whole, StringComparison.Ordinal)
+                || whole.StartsWith(given, StringComparison.Ordinal)
+            orderby distance, known.Length
+            select known
+        ).FirstOrDefault();
     }
 
     /// <summary>How many letters are missing, too many, wrong, or in the place of their neighbour.</summary>
@@ -87,9 +105,10 @@ internal sealed partial class SettingNames(IConfiguration configuration)
         {
             for (int j = 0; j <= b.Length; j++)
             {
-                steps[i, j] = i == 0 || j == 0
-                    ? i + j
-                    : Math.Min(Math.Min(steps[i - 1, j], steps[i, j - 1]) + 1, steps[i - 1, j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1));
+                steps[i, j] =
+                    i == 0 || j == 0
+                        ? i + j
+                        : Math.Min(Math.Min(steps[i - 1, j], steps[i, j - 1]) + 1, steps[i - 1, j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1));
                 if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
                 {
                     steps[i, j] = Math.Min(steps[i, j], steps[i - 2, j - 2] + 1);
@@ -101,7 +120,8 @@ internal sealed partial class SettingNames(IConfiguration configuration)
     }
 
     private bool IsVariable(string path) =>
-        (configuration as IConfigurationRoot)?.Providers.LastOrDefault(provider => provider.TryGet(path, out _)) is EnvironmentVariablesConfigurationProvider;
+        (configuration as IConfigurationRoot)?.Providers.LastOrDefault(provider => provider.TryGet(path, out _))
+        is EnvironmentVariablesConfigurationProvider;
 
     [GeneratedRegex("[_:.-]")]
     private static partial Regex Separators();

@@ -10,13 +10,21 @@ namespace LockService.Api.Hosting;
 /// </summary>
 /// <param name="path">The file.</param>
 /// <param name="others">What all other sources say.</param>
-internal sealed partial class SettingsFile(string path, KeyValuePair<string, string?>[] others) : ConfigurationProvider, IConfigurationSource
+internal sealed partial class SettingsFile(string path, KeyValuePair<string, string?>[] others)
+    : ConfigurationProvider,
+        IConfigurationSource
 {
     internal const string Setting = "SettingsFile";
 
     private const string Levels = "Logging:LogLevel:";
 
-    private static readonly string[] s_quotas = ["RequestsPerSecond", "PrincipalSharePercent", "DataMegabytesPerSecond", "ZooKeeperMegabytes"];
+    private static readonly string[] s_quotas =
+    [
+        "RequestsPerSecond",
+        "PrincipalSharePercent",
+        "DataMegabytesPerSecond",
+        "ZooKeeperMegabytes",
+    ];
 
     private byte[] _bytes = [];
 
@@ -29,7 +37,11 @@ internal sealed partial class SettingsFile(string path, KeyValuePair<string, str
             var file = new SettingsFile(path, [.. builder.Configuration.AsEnumerable()]);
             ((IConfigurationBuilder)builder.Configuration).Add(file);
             builder.Services.AddHostedService(services => new ReloadedFile<SettingsFile>(
-                path, (bytes, _, _) => file.Apply(bytes, services), services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<SettingsFile>>()));
+                path,
+                (bytes, _, _) => file.Apply(bytes, services),
+                services.GetRequiredService<TimeProvider>(),
+                services.GetRequiredService<ILogger<SettingsFile>>()
+            ));
         }
     }
 
@@ -52,7 +64,9 @@ internal sealed partial class SettingsFile(string path, KeyValuePair<string, str
         if (!bytes.AsSpan().SequenceEqual(_bytes))
         {
             Dictionary<string, string?> settings = Parse(bytes);
-            ApiOptions options = SettingsReader.Read(new ConfigurationBuilder().AddInMemoryCollection(others).AddInMemoryCollection(settings).Build());
+            ApiOptions options = SettingsReader.Read(
+                new ConfigurationBuilder().AddInMemoryCollection(others).AddInMemoryCollection(settings).Build()
+            );
             services.GetRequiredService<Coordination>().ChangeQuotas(options.Coordination);
             services.GetRequiredService<CurrentSettings>().Value = options;
             (Data, _bytes) = (settings, bytes);
@@ -66,8 +80,12 @@ internal sealed partial class SettingsFile(string path, KeyValuePair<string, str
 
     private static Dictionary<string, string?> Parse(byte[] bytes)
     {
-        Dictionary<string, string?> settings = new ConfigurationBuilder().AddJsonStream(new MemoryStream(bytes)).Build()
-            .AsEnumerable().Where(one => one.Value is not null).ToDictionary(StringComparer.OrdinalIgnoreCase);
+        Dictionary<string, string?> settings = new ConfigurationBuilder()
+            .AddJsonStream(new MemoryStream(bytes))
+            .Build()
+            .AsEnumerable()
+            .Where(one => one.Value is not null)
+            .ToDictionary(StringComparer.OrdinalIgnoreCase);
         foreach ((string key, string? value) in settings)
         {
             bool isLevel = key.StartsWith(Levels, StringComparison.OrdinalIgnoreCase);
@@ -79,7 +97,9 @@ internal sealed partial class SettingsFile(string path, KeyValuePair<string, str
 
             if (!isLevel && !s_quotas.Any(quota => key.Equals($"{ApiOptions.Section}:{quota}", StringComparison.OrdinalIgnoreCase)))
             {
-                throw new FormatException($"{key} cannot change while the service runs. The file may have levels of the log, and {string.Join(", ", s_quotas)}.");
+                throw new FormatException(
+                    $"{key} cannot change while the service runs. The file may have levels of the log, and {string.Join(", ", s_quotas)}."
+                );
             }
         }
 

@@ -61,7 +61,9 @@ internal sealed partial class SettingsReader
     private string? ReadOpenAddress(IConfiguration configuration)
     {
         ILookup<bool, string> addresses = ListenAddresses.Read(configuration).ToLookup(ListenAddresses.IsValid);
-        _mistakes.AddRange(addresses[false].Select(address => $"'{address}' is not an address to listen on, such as http://127.0.0.1:8080."));
+        _mistakes.AddRange(
+            addresses[false].Select(address => $"'{address}' is not an address to listen on, such as http://127.0.0.1:8080.")
+        );
         return addresses[true].FirstOrDefault(ListenAddresses.IsOpen);
     }
 
@@ -123,16 +125,17 @@ internal sealed partial class SettingsReader
         return store.ReadIsEmbedded(open) ? node : null;
     }
 
-    private GuardOptions ReadGuards(GuardOptions defaults) => new GuardSettings(Text, AddMistake).Read() with
-    {
-        MaxUnreadBytes = ReadInteger("MaxUnreadMegabytes", defaults.MaxUnreadBytes >> 20, 8, 16_384) << 20,
-        PrincipalSharePercent = ReadOptional("PrincipalSharePercent", 1, 100),
-        RequestsPerSecond = ReadOptional("RequestsPerSecond", 1, 1_000_000),
-        AuditFile = Text("AuditFile"),
-        AuditFileBytes = ReadInteger("AuditFileMegabytes", defaults.AuditFileBytes >> 20, 1, 16_384) << 20,
-        AuditReads = IsOn("AuditReads"),
-        AuditMemoryBytes = (int)ReadInteger("AuditMemoryMegabytes", defaults.AuditMemoryBytes >> 20, 1, 1024) << 20,
-    };
+    private GuardOptions ReadGuards(GuardOptions defaults) =>
+        new GuardSettings(Text, AddMistake).Read() with
+        {
+            MaxUnreadBytes = ReadInteger("MaxUnreadMegabytes", defaults.MaxUnreadBytes >> 20, 8, 16_384) << 20,
+            PrincipalSharePercent = ReadOptional("PrincipalSharePercent", 1, 100),
+            RequestsPerSecond = ReadOptional("RequestsPerSecond", 1, 1_000_000),
+            AuditFile = Text("AuditFile"),
+            AuditFileBytes = ReadInteger("AuditFileMegabytes", defaults.AuditFileBytes >> 20, 1, 16_384) << 20,
+            AuditReads = IsOn("AuditReads"),
+            AuditMemoryBytes = (int)ReadInteger("AuditMemoryMegabytes", defaults.AuditMemoryBytes >> 20, 1, 1024) << 20,
+        };
 
     private ConnectString ReadServers(string key, ConnectString fallback)
     {
@@ -171,7 +174,10 @@ internal sealed partial class SettingsReader
     private string? ReadDigest(string key)
     {
         string? digest = Text(key);
-        if (digest is not null && !(digest.Split(':') is [{ Length: > 0 }, var hash] && Base64.IsValid(hash, out int bytes) && bytes == SHA1.HashSizeInBytes))
+        if (
+            digest is not null
+            && !(digest.Split(':') is [{ Length: > 0 }, var hash] && Base64.IsValid(hash, out int bytes) && bytes == SHA1.HashSizeInBytes)
+        )
         {
             AddMistake(key, "it is not a name, a colon, and the SHA-1 of name:password in Base64.");
         }
@@ -184,7 +190,10 @@ internal sealed partial class SettingsReader
         string[] entries = Text(key)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
         if (entries.Length > MaxMetricNames || !Array.TrueForAll(entries, entry => MetricNameForm().IsMatch(entry)))
         {
-            AddMistake(key, $"it is not a list like locks/report,queues/mail-*, of at most {MaxMetricNames} locks, elections, semaphores, groups, once or queues.");
+            AddMistake(
+                key,
+                $"it is not a list like locks/report,queues/mail-*, of at most {MaxMetricNames} locks, elections, semaphores, groups, once or queues."
+            );
         }
 
         return entries;
@@ -205,11 +214,27 @@ internal sealed partial class SettingsReader
     {
         string[] texts = Text(key)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
         Match[] entries = [.. texts.Select(text => BridgeForm().Match(text))];
-        Bridge[] bridges = [.. entries.Where(one => one.Success).Select(one => new Bridge(
-            one.Groups["names"].Value, Enum.Parse<NativeRecipe>(one.Groups["recipe"].Value, ignoreCase: true), chroot + one.Groups["path"].Value))];
-        if (bridges.Length < texts.Length || !Array.TrueForAll(bridges, one => NodePath.IsValid(one.Folder) && !$"{one.Folder}/".StartsWith($"{root}/", StringComparison.Ordinal)))
+        Bridge[] bridges =
+        [
+            .. entries
+                .Where(one => one.Success)
+                .Select(one => new Bridge(
+                    one.Groups["names"].Value,
+                    Enum.Parse<NativeRecipe>(one.Groups["recipe"].Value, ignoreCase: true),
+                    chroot + one.Groups["path"].Value
+                )),
+        ];
+        if (
+            bridges.Length < texts.Length
+            || !Array.TrueForAll(bridges, one =>
+                NodePath.IsValid(one.Folder) && !$"{one.Folder}/".StartsWith($"{root}/", StringComparison.Ordinal)
+            )
+        )
         {
-            AddMistake(key, $"'{string.Join(',', texts)}' is not like shared-*=kazoo:/app/locks, with {string.Join(", ", Enum.GetNames<NativeRecipe>())} and a node path outside Root.");
+            AddMistake(
+                key,
+                $"'{string.Join(',', texts)}' is not like shared-*=kazoo:/app/locks, with {string.Join(", ", Enum.GetNames<NativeRecipe>())} and a node path outside Root."
+            );
             return [];
         }
 
@@ -267,7 +292,10 @@ internal sealed partial class SettingsReader
 
     private void AddMistake(string key, string message) => _mistakes.Add($"{_names.Written(key)}: {message}");
 
-    [GeneratedRegex(@"^(?<names>[A-Za-z0-9._:@~-]+\*?|\*)=(?<recipe>kazoo|InterProcessMutex|InterProcessReadWriteLock):(?<path>/.+)\z", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"^(?<names>[A-Za-z0-9._:@~-]+\*?|\*)=(?<recipe>kazoo|InterProcessMutex|InterProcessReadWriteLock):(?<path>/.+)\z",
+        RegexOptions.IgnoreCase
+    )]
     private static partial Regex BridgeForm();
 
     [GeneratedRegex(@"^(locks|elections|semaphores|groups|once|queues)/[^*]+\*?\z")]

@@ -9,7 +9,8 @@ namespace LockService.Api.Hosting;
 internal sealed class StoreSettings(Func<string, string?> text, Action<string, string> addMistake)
 {
     private const string Store = "Store";
-    private const string Choices = "Set LockService__ZooKeeper=host:2181, or LockService__Store=embedded if no other instance serves the same callers.";
+    private const string Choices =
+        "Set LockService__ZooKeeper=host:2181, or LockService__Store=embedded if no other instance serves the same callers.";
 
     private readonly string? _store = text(Store)?.ToLowerInvariant();
 
@@ -25,7 +26,8 @@ internal sealed class StoreSettings(Func<string, string?> text, Action<string, s
         {
             (null, null) when open is not null => $"it must be set where other machines are served, as at {open}. {Choices}",
             ("zookeeper", null) => $"it is 'zookeeper', but no servers are named. {Choices}",
-            ("embedded" or "memory", not null) => $"it is '{_store}', but LockService__ZooKeeper={servers} is set, too. Remove that, or set LockService__Store=zookeeper.",
+            ("embedded" or "memory", not null) =>
+                $"it is '{_store}', but LockService__ZooKeeper={servers} is set, too. Remove that, or set LockService__Store=zookeeper.",
             (null or "zookeeper" or "embedded" or "memory", _) => null,
             _ => $"'{_store}' is none of zookeeper, embedded and memory.",
         };

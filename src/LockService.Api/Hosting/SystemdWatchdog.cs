@@ -11,7 +11,8 @@ internal sealed class SystemdWatchdog(ISystemdNotifier systemd, TimeProvider clo
 {
     /// <summary>The unit's <c>WatchdogSec</c>; null if there is none, or if it is meant for another process (sd_watchdog_enabled(3)).</summary>
     internal static TimeSpan? Timeout =>
-        long.TryParse(Environment.GetEnvironmentVariable("WATCHDOG_USEC"), CultureInfo.InvariantCulture, out long microseconds) && microseconds >= 4_000
+        long.TryParse(Environment.GetEnvironmentVariable("WATCHDOG_USEC"), CultureInfo.InvariantCulture, out long microseconds)
+        && microseconds >= 4_000
         && (Environment.GetEnvironmentVariable("WATCHDOG_PID") is not { } process || process == $"{Environment.ProcessId}")
             ? TimeSpan.FromMicroseconds(microseconds)
             : null;

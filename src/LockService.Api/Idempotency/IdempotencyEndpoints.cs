@@ -13,16 +13,18 @@ internal static class IdempotencyEndpoints
 {
     private static readonly Examples s_examples = new("report")
     {
-        Requests = new Dictionary<string, string>
-        {
-            ["forgetRequests"] = """{ "records": ["4f1Zk3pS0aVQyq8mJxE7dT2Lwq0aV3pSyE7dT"] }""",
-        },
+        Requests = new Dictionary<string, string> { ["forgetRequests"] = """{ "records": ["4f1Zk3pS0aVQyq8mJxE7dT2Lwq0aV3pSyE7dT"] }""" },
         Replies = new Dictionary<string, string>(),
     };
 
     public static void MapIdempotency(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder records = routes.MapGroup("/v1/idempotency").WithTag("Idempotency", "What is remembered of requests under keys.").WithMetadata(s_examples).WithStoreProblems().WithPermission(kind: null);
+        RouteGroupBuilder records = routes
+            .MapGroup("/v1/idempotency")
+            .WithTag("Idempotency", "What is remembered of requests under keys.")
+            .WithMetadata(s_examples)
+            .WithStoreProblems()
+            .WithPermission(kind: null);
         records.MapPost("/forget", ForgetAsync).WithName("forgetRequests").WithCommandProblems();
     }
 
@@ -33,7 +35,11 @@ internal static class IdempotencyEndpoints
     /// answered: a repetition that is still on its way would be carried out again. Each caller can have its own requests forgotten only.
     /// </remarks>
     private static async Task<Results<NoContent, ProblemResult>> ForgetAsync(
-        NamelessCommand<ForgetRequest> command, HttpContext context, Coordination coordination, CancellationToken cancellation)
+        NamelessCommand<ForgetRequest> command,
+        HttpContext context,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         IReadOnlyList<int> others = await coordination.ForgetAsync(context.Principal, command.Body.Records, cancellation);
         return others.Count == 0 ? TypedResults.NoContent() : NotYours(others);

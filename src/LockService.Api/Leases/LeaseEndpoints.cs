@@ -14,12 +14,20 @@ internal static class LeaseEndpoints
 {
     public static void MapLeases(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder leases = routes.MapGroup("/v1/leases").WithTag("Leases", "Leases of all kinds, for their holders.").WithMetadata(LeaseExamples.All).WithStoreProblems().WithPermission(kind: null);
+        RouteGroupBuilder leases = routes
+            .MapGroup("/v1/leases")
+            .WithTag("Leases", "Leases of all kinds, for their holders.")
+            .WithMetadata(LeaseExamples.All)
+            .WithStoreProblems()
+            .WithPermission(kind: null);
         leases.MapPost("/renew", RenewAsync).WithName("renewLeases").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
         leases.MapPost("/release", ReleaseAsync).WithName("releaseLeases").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
         leases.MapGet("/broken", ListenToBrokenAsync).WithName("listenToBrokenLeases").WithProblems(ProblemKind.TooManyWaiters);
         leases.MapRead($"/{{{LeaseIdInPath.Parameter}}}", GetAsync).WithName("getLease");
-        leases.MapGet($"/{{{LeaseIdInPath.Parameter}}}/events", ListenAsync).WithName("listenToLease").WithProblems(ProblemKind.TooManyWaiters);
+        leases
+            .MapGet($"/{{{LeaseIdInPath.Parameter}}}/events", ListenAsync)
+            .WithName("listenToLease")
+            .WithProblems(ProblemKind.TooManyWaiters);
     }
 
     /// <summary>Renew many leases at once</summary>
@@ -29,7 +37,10 @@ internal static class LeaseEndpoints
     /// 503 if none was, 504 if some may have been; just send the request again.
     /// </remarks>
     private static async Task<Answer<RenewLeasesReply>> RenewAsync(
-        NamelessCommand<RenewLeasesRequest> command, Coordination coordination, CancellationToken cancellation)
+        NamelessCommand<RenewLeasesRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
         RenewedLeases leases = await coordination.Leases.RenewAsync(command.Body.LeaseIds, ttl, command.Key, cancellation);
@@ -41,7 +52,10 @@ internal static class LeaseEndpoints
     /// Up to 1,000 leases of any kinds. Those that had ended before are returned as `lost`. They are released in parts: 503 if none was, 504 if some may have
     /// been. Sending the request again is safe; `lost` then has what the first one released.
     /// </remarks>
-    private static async Task<Answer<ReleaseLeasesReply>> ReleaseAsync(NamelessCommand<ReleaseLeasesRequest> command, Coordination coordination)
+    private static async Task<Answer<ReleaseLeasesReply>> ReleaseAsync(
+        NamelessCommand<ReleaseLeasesRequest> command,
+        Coordination coordination
+    )
     {
         ReleasedLeases leases = await coordination.Leases.ReleaseAsync(command.Body.LeaseIds, command.Key);
         return JsonAnswer.Ok(new ReleaseLeasesReply(leases.Released, leases.Lost));
@@ -53,7 +67,11 @@ internal static class LeaseEndpoints
     /// tokens comes, it renews that lease, and is told whether it is lost. The first event is `resync`, and so is whichever comes where some may be missing: renew all.
     /// </remarks>
     private static async Task<EventStream> ListenToBrokenAsync(
-        LastEventId last, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        LastEventId last,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         // A token tells nothing of what it was for. So it is for everybody who can hold something.
         AccessCheck.Readable(context, HotResource.Kinds);
@@ -67,7 +85,10 @@ internal static class LeaseEndpoints
     /// messages of queues are not known here: to `extend` one tells whether it lasts.
     /// </remarks>
     private static async Task<Results<Answer<LeaseStateReply>, LeaseLost>> GetAsync(
-        LeaseIdInPath path, Coordination coordination, CancellationToken cancellation)
+        LeaseIdInPath path,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         LeaseState? lease = await coordination.Locks.GetLeaseAsync(path.LeaseId, cancellation);
         return lease is null ? new LeaseLost() : JsonAnswer.Ok(lease.ToReply());
@@ -79,7 +100,10 @@ internal static class LeaseEndpoints
     /// stream; it does not end before the lease does. A holder that hears nothing must still count its lease itself.
     /// </remarks>
     private static async Task<Results<EventStream, LeaseLost>> ListenAsync(
-        LeaseIdInPath path, Coordination coordination, CancellationToken cancellation)
+        LeaseIdInPath path,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         Subscription<LockEvent>? events = await coordination.Locks.ListenToLeaseAsync(path.LeaseId, cancellation);
         return events is null ? new LeaseLost() : events.ToStream();

@@ -9,32 +9,29 @@ internal static class LeaseExamples
     {
         Requests = new Dictionary<string, string>
         {
-            ["renewLeases"] = $$"""{ "leaseIds": ["{{Examples.Lease}}AAAAAC.scheduler", "{{Examples.Lease}}AAAAAA.report"], "ttlMs": 30000 }""",
+            ["renewLeases"] =
+                $$"""{ "leaseIds": ["{{Examples.Lease}}AAAAAC.scheduler", "{{Examples.Lease}}AAAAAA.report"], "ttlMs": 30000 }""",
             ["releaseLeases"] = $$"""{ "leaseIds": ["{{Examples.Lease}}AAAAAC.scheduler", "{{Examples.Lease}}AAAAAA.report"] }""",
         },
         Replies = new Dictionary<string, string>
         {
-            ["renewLeases"] =
-                $$"""
+            ["renewLeases"] = $$"""
                 { "renewed": [{ "leaseId": "{{Examples.Lease}}AAAAAC.scheduler", "ttlMs": 30000, "expiresAt": "2026-01-31T09:15:30.000Z" }],
                   "lost": ["{{Examples.Lease}}AAAAAA.report"] }
                 """,
             ["releaseLeases"] = $$"""{ "released": 1, "lost": ["{{Examples.Lease}}AAAAAA.report"] }""",
-            ["getLease"] =
-                """
+            ["getLease"] = """
                 { "kind": "lock", "names": ["report"], "owner": "billing-7", "mode": "exclusive", "fencingToken": 4294967338, "remainingMs": 21500,
                   "ttlMs": 30000, "acquiredAt": "2026-01-31T09:15:00.000Z", "metadata": { "job": "42" } }
                 """,
-            ["listenToBrokenLeases"] =
-                """
+            ["listenToBrokenLeases"] = """
                 event: broken
                 id: 5f0c1a7e90b2-19
                 data: {"fencingToken":4294967338}
 
 
                 """,
-            ["listenToLease"] =
-                """
+            ["listenToLease"] = """
                 event: expiring-soon
                 id: 5f0c1a7e90b2-19
                 data: {"name":"report","owner":"billing-7","mode":"exclusive","fencingToken":4294967338,"remainingMs":9900}

@@ -30,8 +30,19 @@ internal readonly record struct LeaseIdInPath(string LeaseId) : IEndpointParamet
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        var schema = new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1, MaxLength = LeaseIds.MaxLength, Pattern = LeaseIds.Pattern };
-        builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Path, Parameter, "The secret from the answer to acquire.", schema) { Example = Examples.Lease });
+        var schema = new OpenApiSchema
+        {
+            Type = JsonSchemaType.String,
+            MinLength = 1,
+            MaxLength = LeaseIds.MaxLength,
+            Pattern = LeaseIds.Pattern,
+        };
+        builder.Metadata.Add(
+            new ParameterMetadata(ParameterLocation.Path, Parameter, "The secret from the answer to acquire.", schema)
+            {
+                Example = Examples.Lease,
+            }
+        );
     }
 
     /// <summary>Hides the secret.</summary>

@@ -13,18 +13,52 @@ internal static class LockEndpoints
 {
     public static void MapLocks(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder locks = routes.MapGroup("/v1/locks").WithTag("Locks", "Leased locks with fencing tokens, single ones and several at once.").WithMetadata(LockExamples.All).WithStoreProblems().WithPermission("locks");
+        RouteGroupBuilder locks = routes
+            .MapGroup("/v1/locks")
+            .WithTag("Locks", "Leased locks with fencing tokens, single ones and several at once.")
+            .WithMetadata(LockExamples.All)
+            .WithStoreProblems()
+            .WithPermission("locks");
         locks.MapRead("", ListAsync).WithName("listLocks");
-        locks.MapPost("/{name}/acquire", AcquireAsync).WithName("acquireLock").WithCommandProblems().WithProblems(ProblemKind.TooManyWaiters).TakingIdempotencyKeys();
+        locks
+            .MapPost("/{name}/acquire", AcquireAsync)
+            .WithName("acquireLock")
+            .WithCommandProblems()
+            .WithProblems(ProblemKind.TooManyWaiters)
+            .TakingIdempotencyKeys();
         locks.MapPost("/{name}/renew", RenewAsync).WithName("renewLock").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        locks.MapPost("/{name}/convert", ConvertAsync).WithName("convertLock").WithCommandProblems().WithProblems(ProblemKind.TooManyWaiters).TakingIdempotencyKeys();
-        locks.MapPost("/{name}/release", ReleaseAsync).WithName("releaseLock").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        locks.MapPost("/{name}/verify", VerifyAsync).WithName("verifyLock").WithPermission("locks", Verb.Read).WithProblems(ProblemKind.TooLarge, ProblemKind.UnsupportedMediaType);
+        locks
+            .MapPost("/{name}/convert", ConvertAsync)
+            .WithName("convertLock")
+            .WithCommandProblems()
+            .WithProblems(ProblemKind.TooManyWaiters)
+            .TakingIdempotencyKeys();
+        locks
+            .MapPost("/{name}/release", ReleaseAsync)
+            .WithName("releaseLock")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .KeepingOrEnding();
+        locks
+            .MapPost("/{name}/verify", VerifyAsync)
+            .WithName("verifyLock")
+            .WithPermission("locks", Verb.Read)
+            .WithProblems(ProblemKind.TooLarge, ProblemKind.UnsupportedMediaType);
         locks.MapRead("/{name}", GetAsync).WithName("getLock");
-        locks.MapDelete("/{name}", ForceReleaseAsync).WithName("forceReleaseLock").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys();
+        locks
+            .MapDelete("/{name}", ForceReleaseAsync)
+            .WithName("forceReleaseLock")
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys();
         locks.MapGet("/{name}/events", ListenAsync).WithName("listenToLock").WithProblems(ProblemKind.TooManyWaiters);
-        routes.MapGroup("/v1/waits").WithTags("Locks").WithMetadata(LockExamples.All).WithStoreProblems().WithPermission("locks")
-            .MapRead("", GetWaitsAsync).WithName("getWaits");
+        routes
+            .MapGroup("/v1/waits")
+            .WithTags("Locks")
+            .WithMetadata(LockExamples.All)
+            .WithStoreProblems()
+            .WithPermission("locks")
+            .MapRead("", GetWaitsAsync)
+            .WithName("getWaits");
     }
 
     /// <summary>List held locks</summary>
@@ -35,7 +69,9 @@ internal static class LockEndpoints
     private static async Task<Answer<LockListReply>> ListAsync(PageQuery query, Coordination coordination, CancellationToken cancellation)
     {
         Page<LockState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Locks.ListAsync(prefix, after, limit, cancellation), state => state.Name);
+            (prefix, after, limit) => coordination.Locks.ListAsync(prefix, after, limit, cancellation),
+            state => state.Name
+        );
         return JsonAnswer.Ok(page.ToReply());
     }
 
@@ -44,7 +80,11 @@ internal static class LockEndpoints
     /// Over all locks that you may read, and all instances. Owners who wait for each other are in `deadlocks`; they go on when one of them gives up, or its lease
     /// ends. Owners are told apart by their names.
     /// </remarks>
-    private static async Task<Answer<WaitsReply>> GetWaitsAsync(HttpContext context, Coordination coordination, CancellationToken cancellation)
+    private static async Task<Answer<WaitsReply>> GetWaitsAsync(
+        HttpContext context,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         WaitGraph graph = await coordination.Locks.GetWaitsAsync(AccessCheck.Readable(context, "locks"), cancellation);
         return JsonAnswer.Ok(graph.ToReply());
@@ -57,7 +97,11 @@ internal static class LockEndpoints
     /// a holder that overslept. Disconnecting ends the wait.
     /// </remarks>
     private static async Task<Results<Answer<LeaseReply>, LockHeld, LeaseLost>> AcquireAsync(
-        Command<AcquireRequest> command, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        Command<AcquireRequest> command,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         AcquireResult result = await coordination.Locks.AcquireAsync(command.Name, ToOptions(command, context), cancellation);
         return result switch
@@ -73,7 +117,10 @@ internal static class LockEndpoints
     /// <summary>Renew a lease</summary>
     /// <remarks>The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.</remarks>
     private static async Task<Results<Answer<LeaseReply>, LeaseLost>> RenewAsync(
-        Command<RenewRequest> command, Coordination coordination, CancellationToken cancellation)
+        Command<RenewRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         TimeSpan? ttl = command.Body.TtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
         LockGrant? grant = await coordination.Locks.RenewAsync(command.Name, command.Body.LeaseId, ttl, command.Key, cancellation);
@@ -87,7 +134,11 @@ internal static class LockEndpoints
     /// the same and is renewed, counted from the sending of this request, plus `waitedMs`. `fencingToken` is a new one. A lock that has this mode already keeps its token.
     /// </remarks>
     private static async Task<Results<Answer<LeaseReply>, LockHeld, ConversionConflict, LeaseLost>> ConvertAsync(
-        Command<ConvertRequest> command, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        Command<ConvertRequest> command,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         var options = new AcquireOptions
         {
@@ -111,7 +162,9 @@ internal static class LockEndpoints
     /// <summary>Release a lock</summary>
     /// <remarks>Ends the lease; the next waiter gets the lock at once, or when `minHoldMs` is over.</remarks>
     private static async Task<Results<NoContent, LeaseLost>> ReleaseAsync(Command<ReleaseLockRequest> command, Coordination coordination) =>
-        await coordination.Locks.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key, command.Body.Reopen) ? TypedResults.NoContent() : new LeaseLost();
+        await coordination.Locks.ReleaseAsync(command.Name, command.Body.LeaseId, command.Key, command.Body.Reopen)
+            ? TypedResults.NoContent()
+            : new LeaseLost();
 
     /// <summary>Verify a holder</summary>
     /// <remarks>
@@ -120,7 +173,10 @@ internal static class LockEndpoints
     /// same token, which is valid for as long as one of them holds the lock: to tell them apart, verify the lease.
     /// </remarks>
     private static async Task<Answer<VerifyReply>> VerifyAsync(
-        Command<VerifyRequest> command, Coordination coordination, CancellationToken cancellation)
+        Command<VerifyRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         bool valid = command.Body.LeaseId is { } leaseId
             ? await coordination.Locks.VerifyAsync(command.Name, leaseId, cancellation)
@@ -143,9 +199,19 @@ internal static class LockEndpoints
     /// did it, and why, is logged.
     /// </remarks>
     private static async Task<NoContent> ForceReleaseAsync(
-        NameInPath path, ReasonInQuery reason, KeyInHeader key, Coordination coordination, HttpContext context)
+        NameInPath path,
+        ReasonInQuery reason,
+        KeyInHeader key,
+        Coordination coordination,
+        HttpContext context
+    )
     {
-        var options = new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = reason.Reason, Key = key.Request };
+        var options = new ForceReleaseOptions
+        {
+            Caller = CallerAddress.NameOf(context),
+            Reason = reason.Reason,
+            Key = key.Request,
+        };
         await coordination.Locks.ForceReleaseAsync(path.Name, options);
         return TypedResults.NoContent();
     }
@@ -158,29 +224,34 @@ internal static class LockEndpoints
     /// what it tells.
     /// </remarks>
     private static async Task<EventStream> ListenAsync(
-        NameInPath path, LastEventId last, Coordination coordination, CancellationToken cancellation)
+        NameInPath path,
+        LastEventId last,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         Subscription<LockEvent> events = await coordination.Locks.ListenAsync(path.Name, last.Value, cancellation);
         return events.ToStream();
     }
 
-    private static AcquireOptions ToOptions(Command<AcquireRequest> command, HttpContext context) => new()
-    {
-        Mode = command.Body.Mode.ToRecipe(),
-        Ttl = TimeSpan.FromMilliseconds(command.Body.TtlMs),
-        MaxHold = command.Body.MaxHoldMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null,
-        LeaseId = command.Body.LeaseId,
-        Wait = TimeSpan.FromMilliseconds(command.Body.WaitMs),
-        Priority = (int)command.Body.Priority,
-        LockDelay = TimeSpan.FromMilliseconds(command.Body.LockDelayMs),
-        MinHold = TimeSpan.FromMilliseconds(command.Body.MinHoldMs),
-        Owner = command.Body.Owner ?? CallerAddress.Of(context),
-        Principal = context.Principal,
-        Metadata = command.Body.Metadata,
-        Key = command.Key,
-        Liveness = context.Features.Get<CallerLiveness>(),
-        MayRead = AccessCheck.Readable(context, "locks"),
-    };
+    private static AcquireOptions ToOptions(Command<AcquireRequest> command, HttpContext context) =>
+        new()
+        {
+            Mode = command.Body.Mode.ToRecipe(),
+            Ttl = TimeSpan.FromMilliseconds(command.Body.TtlMs),
+            MaxHold = command.Body.MaxHoldMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null,
+            LeaseId = command.Body.LeaseId,
+            Wait = TimeSpan.FromMilliseconds(command.Body.WaitMs),
+            Priority = (int)command.Body.Priority,
+            LockDelay = TimeSpan.FromMilliseconds(command.Body.LockDelayMs),
+            MinHold = TimeSpan.FromMilliseconds(command.Body.MinHoldMs),
+            Owner = command.Body.Owner ?? CallerAddress.Of(context),
+            Principal = context.Principal,
+            Metadata = command.Body.Metadata,
+            Key = command.Key,
+            Liveness = context.Features.Get<CallerLiveness>(),
+            MayRead = AccessCheck.Readable(context, "locks"),
+        };
 
     private static InvalidRequest OtherMode(Recipes.LockMode mode)
     {

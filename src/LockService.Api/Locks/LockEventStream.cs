@@ -7,9 +7,8 @@ namespace LockService.Api.Locks;
 /// <summary>The events of a lock, or of a lease on one, as a client gets them.</summary>
 internal static class LockEventStream
 {
-    internal static EventStream ToStream(this Subscription<LockEvent> events) => new(
-        events,
-        async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+    internal static EventStream ToStream(this Subscription<LockEvent> events) =>
+        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
 
     private static SentEvent ToSent(LockEvent one)
     {
@@ -20,16 +19,17 @@ internal static class LockEventStream
     }
 
     /// <summary>What an event is called in a stream.</summary>
-    internal static string NameOf(LockEventType type) => type switch
-    {
-        LockEventType.Resync => "resync",
-        LockEventType.Queued => "queued",
-        LockEventType.Acquired => "acquired",
-        LockEventType.Renewed => "renewed",
-        LockEventType.ExpiringSoon => "expiring-soon",
-        LockEventType.Released => "released",
-        LockEventType.Expired => "expired",
-        LockEventType.Broken => "broken",
-        _ => throw new InvalidOperationException($"Unknown event {type}."),
-    };
+    internal static string NameOf(LockEventType type) =>
+        type switch
+        {
+            LockEventType.Resync => "resync",
+            LockEventType.Queued => "queued",
+            LockEventType.Acquired => "acquired",
+            LockEventType.Renewed => "renewed",
+            LockEventType.ExpiringSoon => "expiring-soon",
+            LockEventType.Released => "released",
+            LockEventType.Expired => "expired",
+            LockEventType.Broken => "broken",
+            _ => throw new InvalidOperationException($"Unknown event {type}."),
+        };
 }

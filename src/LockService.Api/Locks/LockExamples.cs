@@ -6,20 +6,17 @@ namespace LockService.Api.Locks;
 internal static class LockExamples
 {
     /// <summary>A holder, as all answers show one.</summary>
-    internal const string Holder =
-        """
+    internal const string Holder = """
         { "owner": "billing-7", "mode": "exclusive", "fencingToken": 4294967338, "acquiredAt": "2026-01-31T09:15:00.000Z",
           "remainingMs": 21500, "metadata": { "job": "42" } }
         """;
 
-    private const string LeaseReply =
-        $$"""
+    private const string LeaseReply = $$"""
         { "name": "report", "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338, "mode": "exclusive", "owner": "billing-7", "ttlMs": 30000,
           "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:15:30.000Z" }
         """;
 
-    private const string MultiLeaseReply =
-        $$"""
+    private const string MultiLeaseReply = $$"""
         { "locks": [{ "name": "accounts:17", "mode": "exclusive", "fencingToken": 4294967338 },
                     { "name": "rates", "mode": "shared", "fencingToken": 4294967338 }],
           "leaseId": "{{Examples.Lease}}.accounts:17", "fencingToken": 4294967338, "owner": "billing-7", "ttlMs": 30000,
@@ -35,8 +32,7 @@ internal static class LockExamples
             ["convertLock"] = $$"""{ "leaseId": "{{Examples.Lease}}", "mode": "shared" }""",
             ["releaseLock"] = $$"""{ "leaseId": "{{Examples.Lease}}" }""",
             ["verifyLock"] = """{ "fencingToken": 4294967338 }""",
-            ["acquireLocks"] =
-                """
+            ["acquireLocks"] = """
                 { "locks": [{ "name": "rates", "mode": "shared" }, { "name": "accounts:17", "mode": "exclusive" }], "ttlMs": 30000, "waitMs": 0,
                   "owner": "billing-7", "metadata": { "job": "42" } }
                 """,
@@ -50,24 +46,20 @@ internal static class LockExamples
             ["convertLock"] = LeaseReply.Replace("exclusive", "shared", StringComparison.Ordinal),
             ["acquireLocks"] = MultiLeaseReply,
             ["renewLocks"] = MultiLeaseReply,
-            ["getLock"] =
-                $$"""
+            ["getLock"] = $$"""
                 { "name": "report", "held": true, "mode": "exclusive", "holders": [{{Holder}}],
                   "waiters": [{ "position": 1, "owner": "billing-8", "mode": "exclusive", "waitingMs": 1200 }], "queueLength": 1 }
                 """,
-            ["listLocks"] =
-                $$"""
+            ["listLocks"] = $$"""
                 { "items": [{ "name": "report", "held": true, "mode": "exclusive", "holders": [{{Holder}}], "queueLength": 1 }], "next": "report" }
                 """,
-            ["getWaits"] =
-                """
+            ["getWaits"] = """
                 { "items": [{ "lock": "rates", "waiter": "billing-7", "blocker": "import-2", "holds": true, "waitingMs": 8100 },
                             { "lock": "report", "waiter": "import-2", "blocker": "billing-7", "holds": true, "waitingMs": 7300 }],
                   "deadlocks": [["billing-7", "import-2", "billing-7"]], "truncated": false }
                 """,
             ["verifyLock"] = """{ "valid": true }""",
-            ["listenToLock"] =
-                """
+            ["listenToLock"] = """
                 event: resync
                 id: 5f0c1a7e90b2-17
                 data: {"name":"report","held":false,"mode":null,"holders":[],"waiters":[],"queueLength":0}

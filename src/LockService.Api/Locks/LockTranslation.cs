@@ -12,58 +12,78 @@ internal static class LockTranslation
     internal static Recipes.LockMode ToRecipe(this Contracts.LockMode mode) =>
         mode == Contracts.LockMode.Shared ? Recipes.LockMode.Shared : Recipes.LockMode.Exclusive;
 
-    internal static LeaseReply ToReply(this LockGrant grant) => new(
-        grant.Name,
-        grant.LeaseId,
-        grant.FencingToken,
-        grant.Mode.ToReply(),
-        grant.Owner,
-        grant.Ttl.ToMilliseconds(),
-        grant.Waited.ToMilliseconds(),
-        grant.AcquiredAt,
-        grant.ExpiresAt);
+    internal static LeaseReply ToReply(this LockGrant grant) =>
+        new(
+            grant.Name,
+            grant.LeaseId,
+            grant.FencingToken,
+            grant.Mode.ToReply(),
+            grant.Owner,
+            grant.Ttl.ToMilliseconds(),
+            grant.Waited.ToMilliseconds(),
+            grant.AcquiredAt,
+            grant.ExpiresAt
+        );
 
-    internal static MultiLeaseReply ToMultiReply(this LockGrant grant) => new(
-        [.. grant.Locks!.Select(one => new LeasedLock(one.Name, one.Mode.ToReply(), grant.FencingToken))],
-        grant.LeaseId,
-        grant.FencingToken,
-        grant.Owner,
-        grant.Ttl.ToMilliseconds(),
-        grant.Waited.ToMilliseconds(),
-        grant.AcquiredAt,
-        grant.ExpiresAt);
+    internal static MultiLeaseReply ToMultiReply(this LockGrant grant) =>
+        new(
+            [.. grant.Locks!.Select(one => new LeasedLock(one.Name, one.Mode.ToReply(), grant.FencingToken))],
+            grant.LeaseId,
+            grant.FencingToken,
+            grant.Owner,
+            grant.Ttl.ToMilliseconds(),
+            grant.Waited.ToMilliseconds(),
+            grant.AcquiredAt,
+            grant.ExpiresAt
+        );
 
-    internal static LockReply ToReply(this LockState state) => new(
-        state.Name,
-        state.Holders.Count > 0,
-        state.Holders is [var first, ..] ? first.Mode.ToReply() : null,
-        [.. state.Holders.Select(ToReply)],
-        [.. state.Waiters.Select(ToReply)],
-        state.QueueLength,
-        state.Closed?.ToMilliseconds(),
-        state.LastOwner);
+    internal static LockReply ToReply(this LockState state) =>
+        new(
+            state.Name,
+            state.Holders.Count > 0,
+            state.Holders is [var first, ..] ? first.Mode.ToReply() : null,
+            [.. state.Holders.Select(ToReply)],
+            [.. state.Waiters.Select(ToReply)],
+            state.QueueLength,
+            state.Closed?.ToMilliseconds(),
+            state.LastOwner
+        );
 
-    internal static LockListReply ToReply(this Page<LockState> page) => new(
-        [.. page.Items.Select(state => new HeldLockReply(
-            state.Name, true, state.Holders[0].Mode.ToReply(), [.. state.Holders.Select(ToReply)], state.QueueLength))],
-        page.Next,
-        page.Prefixes);
+    internal static LockListReply ToReply(this Page<LockState> page) =>
+        new(
+            [
+                .. page.Items.Select(state => new HeldLockReply(
+                    state.Name,
+                    true,
+                    state.Holders[0].Mode.ToReply(),
+                    [.. state.Holders.Select(ToReply)],
+                    state.QueueLength
+                )),
+            ],
+            page.Next,
+            page.Prefixes
+        );
 
-    internal static WaitsReply ToReply(this WaitGraph graph) => new(
-        [.. graph.Waits.Select(one => new WaitReply(one.Lock, one.Waiter, one.Blocker, one.Holds, one.Waiting.ToMilliseconds()))],
-        graph.Deadlocks,
-        graph.IsTruncated);
+    internal static WaitsReply ToReply(this WaitGraph graph) =>
+        new(
+            [.. graph.Waits.Select(one => new WaitReply(one.Lock, one.Waiter, one.Blocker, one.Holds, one.Waiting.ToMilliseconds()))],
+            graph.Deadlocks,
+            graph.IsTruncated
+        );
 
     internal static LockEventReply ToReply(this LockEvent one) =>
         new(one.Name, one.Owner, one.Mode?.ToReply(), one.FencingToken, one.Remaining?.ToMilliseconds());
 
-    internal static HolderReply ToReply(this LockHolder holder) => new(
-        holder.Owner,
-        holder.Mode.ToReply(),
-        holder.FencingToken,
-        holder.AcquiredAt,
-        holder.Remaining?.ToMilliseconds(),
-        holder.Metadata);
+    internal static HolderReply ToReply(this LockHolder holder) =>
+        new(
+            holder.Owner,
+            holder.Mode.ToReply(),
+            holder.FencingToken,
+            holder.AcquiredAt,
+            holder.Remaining?.ToMilliseconds(),
+            holder.Metadata
+        );
 
-    private static WaiterReply ToReply(LockWaiter waiter) => new(waiter.Position, waiter.Owner, waiter.Mode.ToReply(), waiter.Waiting.ToMilliseconds());
+    private static WaiterReply ToReply(LockWaiter waiter) =>
+        new(waiter.Position, waiter.Owner, waiter.Mode.ToReply(), waiter.Waiting.ToMilliseconds());
 }

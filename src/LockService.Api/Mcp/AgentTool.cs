@@ -20,19 +20,31 @@ internal sealed record AgentTool(string Name, string Method, string Path)
     internal string? Hint { get; init; }
 
     /// <summary>The tool as the protocol lists it.</summary>
-    internal Tool ToProtocol() => new()
-    {
-        Name = Name,
-        Description = Description,
-        InputSchema = JsonSerializer.SerializeToElement(new JsonObject
+    internal Tool ToProtocol() =>
+        new()
         {
-            ["type"] = "object",
-            ["properties"] = new JsonObject(Arguments.Select(argument => KeyValuePair.Create<string, JsonNode?>(argument.Name, argument.ToSchema()))),
-            ["required"] = new JsonArray([.. Arguments.Where(argument => argument.IsRequired).Select(argument => (JsonNode)argument.Name)]),
-            ["additionalProperties"] = false,
-        }),
-        Annotations = new ToolAnnotations { ReadOnlyHint = HttpMethods.IsGet(Method), DestructiveHint = false, OpenWorldHint = false },
-    };
+            Name = Name,
+            Description = Description,
+            InputSchema = JsonSerializer.SerializeToElement(
+                new JsonObject
+                {
+                    ["type"] = "object",
+                    ["properties"] = new JsonObject(
+                        Arguments.Select(argument => KeyValuePair.Create<string, JsonNode?>(argument.Name, argument.ToSchema()))
+                    ),
+                    ["required"] = new JsonArray([
+                        .. Arguments.Where(argument => argument.IsRequired).Select(argument => (JsonNode)argument.Name),
+                    ]),
+                    ["additionalProperties"] = false,
+                }
+            ),
+            Annotations = new ToolAnnotations
+            {
+                ReadOnlyHint = HttpMethods.IsGet(Method),
+                DestructiveHint = false,
+                OpenWorldHint = false,
+            },
+        };
 
     /// <summary>Makes the request. Only what HTTP could not tell the agent is checked here.</summary>
     /// <param name="given">The arguments.</param>
@@ -54,13 +66,20 @@ internal sealed record AgentTool(string Name, string Method, string Path)
             }
             else if (errors.RequireName(argument.Name, value!.ToString()))
             {
-                request.Path = request.Path.Replace($"{{{argument.Name}}}", Uri.EscapeDataString(value.ToString()), StringComparison.Ordinal);
+                request.Path = request.Path.Replace(
+                    $"{{{argument.Name}}}",
+                    Uri.EscapeDataString(value.ToString()),
+                    StringComparison.Ordinal
+                );
             }
         }
 
         foreach (string unknown in given.Keys.Except(Arguments.Select(argument => argument.Name)))
         {
-            errors.Add(unknown, $"is not an argument of {Name}, which has: {string.Join(", ", Arguments.Select(argument => argument.Name))}.");
+            errors.Add(
+                unknown,
+                $"is not an argument of {Name}, which has: {string.Join(", ", Arguments.Select(argument => argument.Name))}."
+            );
         }
 
         return request;

@@ -35,7 +35,9 @@ internal static class McpEndpoint
         // Whoever does not use it does not wait for it at the start of the service.
         var server = new Lazy<RequestDelegate>(() => CreateServer(app.Services));
         app.MapPost("/mcp", context => ServeAsync(context, server))
-            .WithMetadata(new AcceptsMetadata(["application/json"])).WithPermission(kind: null, Verb.Read).ExcludeFromDescription();
+            .WithMetadata(new AcceptsMetadata(["application/json"]))
+            .WithPermission(kind: null, Verb.Read)
+            .ExcludeFromDescription();
     }
 
     private static async Task ServeAsync(HttpContext context, Lazy<RequestDelegate> server)
@@ -52,7 +54,9 @@ internal static class McpEndpoint
         context.Request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         if (!isSound)
         {
-            throw new ProblemException(new ProblemResult(ProblemKind.InvalidRequest, "The message must be JSON, and its texts whole: half of a character is none."));
+            throw new ProblemException(
+                new ProblemResult(ProblemKind.InvalidRequest, "The message must be JSON, and its texts whole: half of a character is none.")
+            );
         }
 
         byte[] answer = await AnswerAsync(context, server.Value);
@@ -104,16 +108,20 @@ internal static class McpEndpoint
         var services = new ServiceCollection();
         // It logs nothing: that would be a line for each mistake of a caller, and bodies with lease ids in them. What matters is logged around it.
         services.AddLogging().AddSingleton(application.GetRequiredService<IHostApplicationLifetime>());
-        services.AddMcpServer(server =>
-        {
-            server.ServerInfo = new() { Name = "lockservice", Version = typeof(McpEndpoint).Assembly.GetName().Version!.ToString(3) };
-            server.ServerInstructions = Instructions;
-            server.Handlers.ListToolsHandler = (_, _) => new(ToolCalls.List());
-        }).WithHttpTransport(http => http.ConfigureSessionOptions = (context, server, _) =>
-        {
-            server.Handlers.CallToolHandler = (call, _) => ToolCalls.CallAsync(call.Params, pipeline, context);
-            return Task.CompletedTask;
-        });
+        services
+            .AddMcpServer(server =>
+            {
+                server.ServerInfo = new() { Name = "lockservice", Version = typeof(McpEndpoint).Assembly.GetName().Version!.ToString(3) };
+                server.ServerInstructions = Instructions;
+                server.Handlers.ListToolsHandler = (_, _) => new(ToolCalls.List());
+            })
+            .WithHttpTransport(http =>
+                http.ConfigureSessionOptions = (context, server, _) =>
+                {
+                    server.Handlers.CallToolHandler = (call, _) => ToolCalls.CallAsync(call.Params, pipeline, context);
+                    return Task.CompletedTask;
+                }
+            );
         var routes = new Routes(services.BuildServiceProvider());
         routes.MapMcp();
         return routes.DataSources.SelectMany(source => source.Endpoints).Single().RequestDelegate!;

@@ -3,7 +3,10 @@ namespace LockService.Api.Mcp;
 /// <summary>What agents write down for each other, in shared configuration, and count.</summary>
 internal static class NoteTools
 {
-    private static readonly ToolArgument s_name = new("name", "string", "The note. Agree on names, such as shop.decisions.") { IsRequired = true };
+    private static readonly ToolArgument s_name = new("name", "string", "The note. Agree on names, such as shop.decisions.")
+    {
+        IsRequired = true,
+    };
 
     internal static IReadOnlyList<AgentTool> All { get; } =
     [
@@ -15,12 +18,21 @@ internal static class NoteTools
         },
         new("write_note", HttpMethods.Put, "/v1/config/{name}")
         {
-            Description = "Write a note for other agents, or replace one that you have read. If somebody else has changed it since, nothing is written, and you are told. Earlier versions are kept.",
+            Description =
+                "Write a note for other agents, or replace one that you have read. If somebody else has changed it since, nothing is written, and you are told. Earlier versions are kept.",
             Arguments =
             [
                 s_name,
-                new("text", "string", "The whole note. At most 512 KiB.") { IsRequired = true, Put = (request, value) => request.Text = value?.ToString() },
-                new("comment", "string", "Who you are, and what you changed: 1 to 200 characters on one line.") { IsRequired = true, Put = (request, value) => request.Query.Add("comment", value?.ToString() ?? "") },
+                new("text", "string", "The whole note. At most 512 KiB.")
+                {
+                    IsRequired = true,
+                    Put = (request, value) => request.Text = value?.ToString(),
+                },
+                new("comment", "string", "Who you are, and what you changed: 1 to 200 characters on one line.")
+                {
+                    IsRequired = true,
+                    Put = (request, value) => request.Query.Add("comment", value?.ToString() ?? ""),
+                },
                 new("etag", "string", "The etag of the note as you have read it. Leave it out for a new note.")
                 {
                     Put = (request, value) =>

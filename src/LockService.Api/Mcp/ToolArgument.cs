@@ -16,19 +16,21 @@ internal sealed record ToolArgument(string Name, string Type, string Description
     private const long MaxWaitMs = 50_000;
 
     /// <summary>Lets an agent repeat a call. Not one that takes a lease: agents choose the same keys, and would hold one lock together.</summary>
-    internal static ToolArgument Key { get; } = new(
-        "key",
-        "string",
-        "Makes it safe to call again if you got no answer: with the same key and arguments it is done once. New for each call, and unlike those of other agents: your name, the time and something random. An answer with replayed is that of an earlier call.")
-    {
-        Put = (request, value) =>
+    internal static ToolArgument Key { get; } =
+        new(
+            "key",
+            "string",
+            "Makes it safe to call again if you got no answer: with the same key and arguments it is done once. New for each call, and unlike those of other agents: your name, the time and something random. An answer with replayed is that of an earlier call."
+        )
         {
-            if (value is not null)
+            Put = (request, value) =>
             {
-                request.Headers[IdempotencyKey.Header] = value.ToString();
-            }
-        },
-    };
+                if (value is not null)
+                {
+                    request.Headers[IdempotencyKey.Header] = value.ToString();
+                }
+            },
+        };
 
     internal bool IsRequired { get; init; }
 
@@ -36,21 +38,27 @@ internal sealed record ToolArgument(string Name, string Type, string Description
     internal long? Default { get; init; }
 
     /// <summary>Puts the value, null if there is none, into the request: without another rule into the query of a GET and into the body of all others.</summary>
-    internal Action<ToolRequest, JsonNode?> Put { get => field ?? PutMember; init; }
+    internal Action<ToolRequest, JsonNode?> Put
+    {
+        get => field ?? PutMember;
+        init;
+    }
 
     /// <summary>How long to wait.</summary>
-    internal static ToolArgument Wait(string description) => new("waitMs", "integer", description)
-    {
-        Default = 0,
-        Put = (request, value) => request.Body["waitMs"] = value is JsonValue number && number.TryGetValue(out long ms) ? Math.Min(ms, MaxWaitMs) : value,
-    };
+    internal static ToolArgument Wait(string description) =>
+        new("waitMs", "integer", description)
+        {
+            Default = 0,
+            Put = (request, value) =>
+                request.Body["waitMs"] = value is JsonValue number && number.TryGetValue(out long ms) ? Math.Min(ms, MaxWaitMs) : value,
+        };
 
     /// <summary>Which part of a list is asked for.</summary>
     internal static ToolArgument[] Page(string items) =>
-    [
-        new("prefix", "string", $"Only {items} whose names begin with this."),
-        new("after", "string", "To go on with a long list: the next of the answer before."),
-    ];
+        [
+            new("prefix", "string", $"Only {items} whose names begin with this."),
+            new("after", "string", "To go on with a long list: the next of the answer before."),
+        ];
 
     internal JsonObject ToSchema()
     {

@@ -13,17 +13,22 @@ namespace LockService.Api.Mcp;
 /// <summary>Lists the tools, and carries out calls of them.</summary>
 internal static class ToolCalls
 {
-    private static readonly Dictionary<string, AgentTool> s_tools =
-        new[] { LockTools.All, QueueTools.All, NoteTools.All }.SelectMany(tools => tools).ToDictionary(tool => tool.Name, StringComparer.Ordinal);
+    private static readonly Dictionary<string, AgentTool> s_tools = new[] { LockTools.All, QueueTools.All, NoteTools.All }
+        .SelectMany(tools => tools)
+        .ToDictionary(tool => tool.Name, StringComparer.Ordinal);
 
     /// <summary>What an agent should do about a problem, by its code. <c>docs/errors.md</c> says the same to programs.</summary>
     private static readonly Dictionary<string, string> s_advice = new(StringComparer.Ordinal)
     {
-        [LockErrorCodes.Held] = "Do not start the work. Call again with waitMs, or do something else first. If it is your own lock, use the leaseId that you were given; without it, wait for remainingMs.",
-        [ErrorCodes.LeaseLost] = "You no longer have this. If you have not given it back yourself, stop: somebody else may be at work. See what has changed before you take it again.",
-        [ErrorCodes.PreconditionFailed] = "Nothing was written: the note has changed since you read it, or there is one already. Call read_note, add your change to what it says now, and write that with its etag.",
+        [LockErrorCodes.Held] =
+            "Do not start the work. Call again with waitMs, or do something else first. If it is your own lock, use the leaseId that you were given; without it, wait for remainingMs.",
+        [ErrorCodes.LeaseLost] =
+            "You no longer have this. If you have not given it back yourself, stop: somebody else may be at work. See what has changed before you take it again.",
+        [ErrorCodes.PreconditionFailed] =
+            "Nothing was written: the note has changed since you read it, or there is one already. Call read_note, add your change to what it says now, and write that with its etag.",
         [ErrorCodes.InvalidRequest] = "Nothing was done. Correct what errors names, and call again.",
-        [ErrorCodes.Forbidden] = "Nothing was done, and calling again will not help. Tell the person you work for that the permission in missing is needed.",
+        [ErrorCodes.Forbidden] =
+            "Nothing was done, and calling again will not help. Tell the person you work for that the permission in missing is needed.",
         [ErrorCodes.OutcomeUnknown] = "Perhaps it was done. Call again with the same key, or look first.",
     };
 
@@ -48,7 +53,9 @@ internal static class ToolCalls
                 errors.Add("tool", $"must be one of {string.Join(", ", s_tools.Keys)}.");
             }
 
-            ToolAnswer answer = errors.None ? await request!.SendAsync(pipeline, context) : throw new ProblemException(new InvalidRequest(errors));
+            ToolAnswer answer = errors.None
+                ? await request!.SendAsync(pipeline, context)
+                : throw new ProblemException(new InvalidRequest(errors));
             if (answer.Body.Length > UnreadAnswers.LongBytes)
             {
                 await context.Features.GetRequiredFeature<CallerTurn>().TakeAsync(Timeout.InfiniteTimeSpan, context.RequestAborted);

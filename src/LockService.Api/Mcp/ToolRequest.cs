@@ -47,10 +47,19 @@ internal sealed class ToolRequest(string method, string path)
         using var answered = new MemoryStream();
         FeatureCollection features = SocketSession.ConnectionOf(call.Features);
         features.Set(call.Features.Get<IHttpRequestLifetimeFeature>());
-        features.Set<IHttpRequestFeature>(new HttpRequestFeature
-        {
-            Protocol = HttpProtocol.Http11, Scheme = call.Request.Scheme, Method = method, Path = PathString.FromUriComponent(Path).Value!, QueryString = query, RawTarget = Path + query, Headers = Headers, Body = new MemoryStream(body),
-        });
+        features.Set<IHttpRequestFeature>(
+            new HttpRequestFeature
+            {
+                Protocol = HttpProtocol.Http11,
+                Scheme = call.Request.Scheme,
+                Method = method,
+                Path = PathString.FromUriComponent(Path).Value!,
+                QueryString = query,
+                RawTarget = Path + query,
+                Headers = Headers,
+                Body = new MemoryStream(body),
+            }
+        );
         features.Set<IHttpResponseFeature>(answer);
         features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(answered));
         await pipeline.Next(new DefaultHttpContext(features) { RequestServices = call.RequestServices });
@@ -92,7 +101,8 @@ internal sealed record ToolAnswer(int Status, IHeaderDictionary Headers, byte[] 
     {
         // A note is anything that somebody has put there, and not an answer of the service's own.
         bool isNote = Headers.TryGetValue(BodyAnswer.VersionHeader, out StringValues version);
-        JsonObject json = Body.Length == 0 && !isNote ? []
+        JsonObject json =
+            Body.Length == 0 && !isNote ? []
             : isNote || !AnyBody.IsJson(Body, MaxDepth) ? new JsonObject { ["text"] = Encoding.UTF8.GetString(Body) }
             : JsonNode.Parse(Body)!.AsObject();
         if (isNote)

@@ -17,8 +17,7 @@ internal static class OnceExamples
         Replies = new Dictionary<string, string>
         {
             ["getOnce"] = """{ "key": "prices", "role": "reader", "value": { "apple": 0.4 }, "ageMs": 1500 }""",
-            ["renewOnce"] =
-                $$"""
+            ["renewOnce"] = $$"""
                 { "name": "prices", "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338, "mode": "exclusive", "owner": "shop-2", "ttlMs": 30000,
                   "waitedMs": 0, "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:15:30.000Z" }
                 """,

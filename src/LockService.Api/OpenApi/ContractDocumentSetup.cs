@@ -25,14 +25,17 @@ internal static partial class ContractDocumentSetup
         builder.Services.AddSingleton<ContractDocument>();
         builder.Services.AddSwaggerGen(swagger =>
         {
-            swagger.SwaggerDoc(ContractDocument.Name, new OpenApiInfo
-            {
-                Title = "LockService",
-                Version = ContractDocument.Version,
-                Description = Description,
-                Contact = new OpenApiContact { Name = "The LockService authors" },
-                License = new OpenApiLicense { Name = "MIT", Identifier = "MIT" },
-            });
+            swagger.SwaggerDoc(
+                ContractDocument.Name,
+                new OpenApiInfo
+                {
+                    Title = "LockService",
+                    Version = ContractDocument.Version,
+                    Description = Description,
+                    Contact = new OpenApiContact { Name = "The LockService authors" },
+                    License = new OpenApiLicense { Name = "MIT", Identifier = "MIT" },
+                }
+            );
             swagger.IncludeXmlComments(() => ReadComments(typeof(ContractDocument).Assembly));
             swagger.IncludeXmlComments(() => ReadComments(typeof(JsonText).Assembly));
             swagger.SupportNonNullableReferenceTypes();
@@ -42,7 +45,15 @@ internal static partial class ContractDocumentSetup
             swagger.OrderActionsBy(_ => "");
             swagger.AddServer(new OpenApiServer { Url = "/" });
             // A key, or none where the service asks nobody who they are, or knows them by their certificate: generators of clients refuse a document that tells of that.
-            swagger.AddSecurityDefinition("key", new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer", Description = "An API key, or a JSON Web Token." });
+            swagger.AddSecurityDefinition(
+                "key",
+                new OpenApiSecurityScheme
+                {
+                    Type = SecuritySchemeType.Http,
+                    Scheme = "bearer",
+                    Description = "An API key, or a JSON Web Token.",
+                }
+            );
             swagger.AddSecurityRequirement(document => new() { [new OpenApiSecuritySchemeReference("key", document)] = [] });
             swagger.AddSecurityRequirement(_ => []);
             // A problem with members of its own is a Problem as well, for clients that treat all alike.
@@ -55,17 +66,19 @@ internal static partial class ContractDocumentSetup
         });
     }
 
-    internal static void MapSwagger(this WebApplication app) => app.MapSwaggerUI("swagger", page =>
-    {
-        page.DocumentTitle = "LockService";
-        page.SwaggerEndpoint("/openapi.json", "LockService");
-        page.EnableValidator(null);
-        page.DisplayRequestDuration();
-        // There are more operations than fit on a screen, or a phone.
-        page.DocExpansion(DocExpansion.None);
-        page.EnableFilter();
-        page.HeadContent = "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">";
-    }).WithPermission(RouteAccess.Service, area: PublicArea.Document);
+    internal static void MapSwagger(this WebApplication app) =>
+        app.MapSwaggerUI("swagger", page =>
+            {
+                page.DocumentTitle = "LockService";
+                page.SwaggerEndpoint("/openapi.json", "LockService");
+                page.EnableValidator(null);
+                page.DisplayRequestDuration();
+                // There are more operations than fit on a screen, or a phone.
+                page.DocExpansion(DocExpansion.None);
+                page.EnableFilter();
+                page.HeadContent = "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">";
+            })
+            .WithPermission(RouteAccess.Service, area: PublicArea.Document);
 
     /// <summary>
     /// The comments of an assembly, each in one line: generators of clients drop the line breaks of a description, and join words that stood around

@@ -15,5 +15,6 @@ internal sealed record Examples(string Name)
     /// <summary>The bodies of successful answers by operation: JSON, or the beginning of a stream of events.</summary>
     internal IReadOnlyDictionary<string, string> Replies { get; init; } = new Dictionary<string, string>();
 
-    internal static Examples Of(OperationFilterContext context) => context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<Examples>().Last();
+    internal static Examples Of(OperationFilterContext context) =>
+        context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<Examples>().Last();
 }

@@ -81,10 +81,19 @@ internal sealed class OperationCompletion : IOperationFilter
     {
         foreach (HeaderMetadata header in context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<HeaderMetadata>())
         {
-            foreach (OpenApiResponse response in operation.Responses!.Where(response => response.Key.StartsWith('2')).Select(response => response.Value).OfType<OpenApiResponse>())
+            foreach (
+                OpenApiResponse response in operation
+                    .Responses!.Where(response => response.Key.StartsWith('2'))
+                    .Select(response => response.Value)
+                    .OfType<OpenApiResponse>()
+            )
             {
                 response.Headers ??= new Dictionary<string, IOpenApiHeader>();
-                response.Headers[header.Name] = new OpenApiHeader { Description = header.Description, Schema = new OpenApiSchema { Type = JsonSchemaType.String } };
+                response.Headers[header.Name] = new OpenApiHeader
+                {
+                    Description = header.Description,
+                    Schema = new OpenApiSchema { Type = JsonSchemaType.String },
+                };
             }
         }
     }

@@ -25,20 +25,29 @@ internal static class ParameterCompletion
 
     private static ParameterMetadata NewName(string example)
     {
-        var schema = new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1, MaxLength = ResourceNames.MaxLength, Pattern = ResourceNames.Pattern };
+        var schema = new OpenApiSchema
+        {
+            Type = JsonSchemaType.String,
+            MinLength = 1,
+            MaxLength = ResourceNames.MaxLength,
+            Pattern = ResourceNames.Pattern,
+        };
         return new ParameterMetadata(ParameterLocation.Path, NameInPath.Parameter, "The name. Slashes in it are written `%2F`.", schema)
         {
             Example = JsonValue.Create(example),
         };
     }
 
-    private static void Add(OpenApiOperation operation, ParameterMetadata parameter) => operation.Parameters!.Add(new OpenApiParameter
-    {
-        Name = parameter.Name,
-        In = parameter.Place,
-        Required = parameter.Place == ParameterLocation.Path,
-        Description = parameter.Description,
-        Schema = parameter.Schema,
-        Example = parameter.Example,
-    });
+    private static void Add(OpenApiOperation operation, ParameterMetadata parameter) =>
+        operation.Parameters!.Add(
+            new OpenApiParameter
+            {
+                Name = parameter.Name,
+                In = parameter.Place,
+                Required = parameter.Place == ParameterLocation.Path,
+                Description = parameter.Description,
+                Schema = parameter.Schema,
+                Example = parameter.Example,
+            }
+        );
 }

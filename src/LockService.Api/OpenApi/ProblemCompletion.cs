@@ -18,10 +18,15 @@ internal static class ProblemCompletion
 
     internal static void AddProblems(OpenApiOperation operation, OperationFilterContext context)
     {
-        IEnumerable<ProblemKind> kinds = context.ApiDescription.ActionDescriptor.EndpointMetadata.OfType<ProblemMetadata>().Select(metadata => metadata.Kind);
+        IEnumerable<ProblemKind> kinds = context
+            .ApiDescription.ActionDescriptor.EndpointMetadata.OfType<ProblemMetadata>()
+            .Select(metadata => metadata.Kind);
         // What only this resource refuses for comes first, and then what tells most: it is what callers meet, and what clients get that know one type for each status.
-        IEnumerable<ProblemKind> sorted = kinds.Concat(ProblemsOfAll(context)).Distinct()
-            .OrderBy(kind => s_general.Contains(kind.Code)).ThenBy(kind => kind.Record == typeof(Problem));
+        IEnumerable<ProblemKind> sorted = kinds
+            .Concat(ProblemsOfAll(context))
+            .Distinct()
+            .OrderBy(kind => s_general.Contains(kind.Code))
+            .ThenBy(kind => kind.Record == typeof(Problem));
         foreach (IGrouping<int, ProblemKind> status in sorted.GroupBy(kind => kind.Status))
         {
             string name = string.Join("-or-", status.Select(kind => kind.Code));
@@ -95,7 +100,14 @@ internal static class ProblemCompletion
         IOpenApiSchema first = SchemaOf(kinds[0], context);
         return kinds.Length == 1
             ? first
-            : new OpenApiSchema { OneOf = [first, .. kinds[1..].Select(kind => new OpenApiSchema { Description = $"{kind.Title}.", AllOf = [SchemaOf(kind, context)] })] };
+            : new OpenApiSchema
+            {
+                OneOf =
+                [
+                    first,
+                    .. kinds[1..].Select(kind => new OpenApiSchema { Description = $"{kind.Title}.", AllOf = [SchemaOf(kind, context)] }),
+                ],
+            };
     }
 
     /// <summary>Each code has a schema of its own: a <see cref="Problem"/> with this code, and with what only its record tells.</summary>
@@ -106,7 +118,10 @@ internal static class ProblemCompletion
         if (!context.SchemaRepository.Schemas.ContainsKey(name))
         {
             var problem = new OpenApiSchemaReference(nameof(Problem), context.Document);
-            context.SchemaRepository.AddDefinition(name, new OpenApiSchema { Description = $"{kind.Title}.", AllOf = [problem, new OpenApiSchema { Type = JsonSchemaType.Object }] });
+            context.SchemaRepository.AddDefinition(
+                name,
+                new OpenApiSchema { Description = $"{kind.Title}.", AllOf = [problem, new OpenApiSchema { Type = JsonSchemaType.Object }] }
+            );
         }
 
         var own = (OpenApiSchema)context.SchemaRepository.Schemas[name].AllOf![^1];
@@ -133,6 +148,7 @@ internal static class ProblemCompletion
 
         return new OpenApiExampleReference(name, document);
 
-        int? StatusOf(string example) => document.Components!.Examples?.TryGetValue(example, out IOpenApiExample? known) is true ? (int)known.Value!["status"]! : null;
+        int? StatusOf(string example) =>
+            document.Components!.Examples?.TryGetValue(example, out IOpenApiExample? known) is true ? (int)known.Value!["status"]! : null;
     }
 }

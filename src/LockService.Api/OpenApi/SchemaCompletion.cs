@@ -24,7 +24,8 @@ internal sealed class SchemaCompletion : ISchemaFilter
         bool isRequest = IsRequest(context.Type);
         foreach (PropertyInfo member in context.Type.GetProperties())
         {
-            string name = member.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? JsonNamingPolicy.CamelCase.ConvertName(member.Name);
+            string name = member.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name
+                ?? JsonNamingPolicy.CamelCase.ConvertName(member.Name);
             if (properties.TryGetValue(name, out IOpenApiSchema? property))
             {
                 if (isRequest)
@@ -53,14 +54,18 @@ internal sealed class SchemaCompletion : ISchemaFilter
     }
 
     /// <summary>What callers fill in has setters, and nothing else has (<see cref="ContractJson"/>).</summary>
-    private static bool IsRequest(Type type) => type.GetProperties().Any(member =>
-        member.SetMethod is { } set && !set.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit)));
+    private static bool IsRequest(Type type) =>
+        type.GetProperties()
+            .Any(member =>
+                member.SetMethod is { } set && !set.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit))
+            );
 
     /// <summary>In a request null is as good as left out.</summary>
     private static bool IsRequired(PropertyInfo member) => member.GetCustomAttribute<RequiredAttribute>() is not null;
 
     /// <summary>A member of an answer is null only if it is always there; all others are left out instead.</summary>
-    private static bool IsAlwaysThere(PropertyInfo member) => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.Never;
+    private static bool IsAlwaysThere(PropertyInfo member) =>
+        member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.Never;
 
     private static IOpenApiSchema WithNull(IOpenApiSchema schema, bool isNullable)
     {

@@ -8,7 +8,9 @@ namespace LockService.Api.Problems;
 /// <param name="limit">The one in force.</param>
 /// <param name="detail">What is limited, in a sentence.</param>
 internal sealed class LimitMismatch(long limit, string detail)
-    : ProblemResult(ProblemKind.LimitMismatch, detail, new LimitMismatchProblem { Limit = limit }), IEndpointMetadataProvider
+    : ProblemResult(ProblemKind.LimitMismatch, detail, new LimitMismatchProblem { Limit = limit }),
+        IEndpointMetadataProvider
 {
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(ProblemKind.LimitMismatch));
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(ProblemKind.LimitMismatch));
 }

@@ -23,9 +23,15 @@ internal static class NearestRoute
         string[] parts = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         string[] wanted = parts is [Version, ..] ? parts : [Version, .. parts];
         (string? Route, int Wrong) nearest = (null, MostWrong + 1);
-        foreach (RouteEndpoint endpoint in context.RequestServices.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>())
+        foreach (
+            RouteEndpoint endpoint in context.RequestServices.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+        )
         {
-            if (endpoint.RoutePattern.RawText is { } route && route.TrimStart('/').Split('/') is [Version, ..] names && names.Length == wanted.Length)
+            if (
+                endpoint.RoutePattern.RawText is { } route
+                && route.TrimStart('/').Split('/') is [Version, ..] names
+                && names.Length == wanted.Length
+            )
             {
                 int wrong = names.Zip(wanted).Sum(pair => pair.First.StartsWith('{') ? 0 : Distance(pair.First, pair.Second));
                 nearest = wrong < nearest.Wrong ? (route, wrong) : nearest;

@@ -43,13 +43,14 @@ internal sealed partial class ProblemMapper(ILogger<ProblemMapper> log)
     }
 
     /// <summary>What the server refused before any handler ran.</summary>
-    internal static ProblemResult FromBadRequest(int status, string reason) => status switch
-    {
-        StatusCodes.Status413PayloadTooLarge => BodyTooLarge,
-        StatusCodes.Status415UnsupportedMediaType => new ProblemResult(ProblemKind.UnsupportedMediaType, reason),
-        StatusCodes.Status400BadRequest => new ProblemResult(ProblemKind.InvalidRequest, Sentence(reason)),
-        _ => new ProblemResult(ProblemKind.InvalidRequest with { Status = status }, Sentence(reason)),
-    };
+    internal static ProblemResult FromBadRequest(int status, string reason) =>
+        status switch
+        {
+            StatusCodes.Status413PayloadTooLarge => BodyTooLarge,
+            StatusCodes.Status415UnsupportedMediaType => new ProblemResult(ProblemKind.UnsupportedMediaType, reason),
+            StatusCodes.Status400BadRequest => new ProblemResult(ProblemKind.InvalidRequest, Sentence(reason)),
+            _ => new ProblemResult(ProblemKind.InvalidRequest with { Status = status }, Sentence(reason)),
+        };
 
     /// <summary>What routing answered with a status alone; null if the answer is fine as it is.</summary>
     internal static ProblemResult? FromStatus(HttpContext context)
@@ -72,7 +73,9 @@ internal sealed partial class ProblemMapper(ILogger<ProblemMapper> log)
                 return new ProblemResult(ProblemKind.NotFound, $"There is no route '{path}'. {hint}");
             case StatusCodes.Status405MethodNotAllowed:
                 return new ProblemResult(
-                    ProblemKind.MethodNotAllowed, $"'{path}' does not take {context.Request.Method}, but {response.Headers.Allow}.");
+                    ProblemKind.MethodNotAllowed,
+                    $"'{path}' does not take {context.Request.Method}, but {response.Headers.Allow}."
+                );
             default:
                 return FromBadRequest(response.StatusCode, "The request was refused.");
         }
@@ -80,7 +83,11 @@ internal sealed partial class ProblemMapper(ILogger<ProblemMapper> log)
 
     /// <summary>What the endpoint says that the exception means.</summary>
     private static ProblemKind? KindOf(HttpContext context, Exception exception) =>
-        context.GetEndpoint()?.Metadata.GetOrderedMetadata<ProblemMetadata>().FirstOrDefault(problem => problem.Exception == exception.GetType())?.Kind;
+        context
+            .GetEndpoint()
+            ?.Metadata.GetOrderedMetadata<ProblemMetadata>()
+            .FirstOrDefault(problem => problem.Exception == exception.GetType())
+            ?.Kind;
 
     /// <summary>The server leaves out what it quotes, and sometimes the full stop.</summary>
     private static string Sentence(string reason) => reason.Replace(": ''", "", StringComparison.Ordinal).TrimEnd('.') + ".";

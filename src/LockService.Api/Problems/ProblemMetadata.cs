@@ -16,7 +16,9 @@ internal static class ProblemMetadataExtensions
     {
         ((IEndpointConventionBuilder)group).Finally(endpoint =>
         {
-            bool isList = endpoint is RouteEndpointBuilder { RoutePattern.Parameters.Count: 0 } && endpoint.Metadata.OfType<HttpMethodMetadata>().Last().HttpMethods.Contains(HttpMethods.Get);
+            bool isList =
+                endpoint is RouteEndpointBuilder { RoutePattern.Parameters.Count: 0 }
+                && endpoint.Metadata.OfType<HttpMethodMetadata>().Last().HttpMethods.Contains(HttpMethods.Get);
             if (!isList)
             {
                 endpoint.Metadata.Add(new ProblemMetadata(ProblemKind.WrongKind));
@@ -32,10 +34,12 @@ internal static class ProblemMetadataExtensions
     /// <summary>Declares problems. Whoever can be told that there are too many waiters may become one.</summary>
     internal static TBuilder WithProblems<TBuilder>(this TBuilder builder, params ProblemKind[] kinds)
         where TBuilder : IEndpointConventionBuilder =>
-        builder.WithMetadata([.. kinds.Select(kind => new ProblemMetadata(kind)), .. kinds.Where(kind => kind == ProblemKind.TooManyWaiters).Select(_ => new MayWait())]);
+        builder.WithMetadata([
+            .. kinds.Select(kind => new ProblemMetadata(kind)),
+            .. kinds.Where(kind => kind == ProblemKind.TooManyWaiters).Select(_ => new MayWait()),
+        ]);
 
     /// <summary>Declares a problem that the recipes tell by an exception, whose message becomes the problem's detail.</summary>
     internal static RouteHandlerBuilder WithProblem<TException>(this RouteHandlerBuilder endpoint, ProblemKind kind)
-        where TException : Exception =>
-        endpoint.WithMetadata(new ProblemMetadata(kind, typeof(TException)));
+        where TException : Exception => endpoint.WithMetadata(new ProblemMetadata(kind, typeof(TException)));
 }

@@ -11,11 +11,19 @@ internal readonly record struct MessageInPath(string MessageId) : IEndpointParam
 {
     internal const string Parameter = "messageId";
 
-    public static ValueTask<MessageInPath> BindAsync(HttpContext context) => new(new MessageInPath((string)context.Request.RouteValues[Parameter]!));
+    public static ValueTask<MessageInPath> BindAsync(HttpContext context) =>
+        new(new MessageInPath((string)context.Request.RouteValues[Parameter]!));
 
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(
-        new ParameterMetadata(ParameterLocation.Path, Parameter, "The message's id.", new() { Type = JsonSchemaType.String, MinLength = 1 })
-        {
-            Example = JsonValue.Create(QueueExamples.Message),
-        });
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Path,
+                Parameter,
+                "The message's id.",
+                new() { Type = JsonSchemaType.String, MinLength = 1 }
+            )
+            {
+                Example = JsonValue.Create(QueueExamples.Message),
+            }
+        );
 }

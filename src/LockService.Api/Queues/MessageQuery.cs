@@ -40,15 +40,23 @@ internal readonly partial record struct MessageQuery(MessageState State, int Lim
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        var state = new OpenApiSchema { Type = JsonSchemaType.String, Enum = [.. States.Select(one => (JsonNode)one)], Default = States[0] };
+        var state = new OpenApiSchema
+        {
+            Type = JsonSchemaType.String,
+            Enum = [.. States.Select(one => (JsonNode)one)],
+            Default = States[0],
+        };
         builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, StateParameter, "In which state.", state));
         builder.Metadata.Add(PageQuery.DescribeLimit());
         builder.Metadata.Add(new AnswersAtLength());
-        builder.Metadata.Add(new ParameterMetadata(
-            ParameterLocation.Query,
-            PageQuery.AfterParameter,
-            "The message behind which to begin: `next` of the page before.",
-            new() { Type = JsonSchemaType.String, Pattern = Pattern }));
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                PageQuery.AfterParameter,
+                "The message behind which to begin: `next` of the page before.",
+                new() { Type = JsonSchemaType.String, Pattern = Pattern }
+            )
+        );
     }
 
     private static MessageState ReadState(IQueryCollection query, RequestErrors errors)

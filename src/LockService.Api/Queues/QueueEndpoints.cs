@@ -13,19 +13,56 @@ internal static class QueueEndpoints
 {
     public static void MapQueues(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder queues = routes.MapGroup("/v1/queues")
-            .WithTag("Queues", "Queues whose messages are leased and acknowledged.").WithMetadata(QueueExamples.All).WithStoreProblems().WithPermission("queues");
+        RouteGroupBuilder queues = routes
+            .MapGroup("/v1/queues")
+            .WithTag("Queues", "Queues whose messages are leased and acknowledged.")
+            .WithMetadata(QueueExamples.All)
+            .WithStoreProblems()
+            .WithPermission("queues");
         queues.MapRead("", ListAsync).WithName("listQueues");
         queues.MapRead("/{name}", GetAsync).WithName("getQueue");
         queues.MapPut("/{name}", SetAsync).WithName("setQueue").WithCommandProblems().TakingIdempotencyKeys().TakingReasons();
-        queues.MapDelete("/{name}", RemoveAsync).WithName("removeQueue").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys().TakingReasons();
-        queues.MapPost("/{name}/enqueue", EnqueueAsync).WithName("enqueueMessages").WithCommandProblems().WithProblem<QueueFullException>(QueueProblems.Full).TakingIdempotencyKeys();
-        queues.MapPost("/{name}/dequeue", DequeueAsync).WithName("dequeueMessages").WithMetadata(new AnswersAtLength()).WithCommandProblems().WithProblems(ProblemKind.TooManyWaiters).TakingIdempotencyKeys();
+        queues
+            .MapDelete("/{name}", RemoveAsync)
+            .WithName("removeQueue")
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys()
+            .TakingReasons();
+        queues
+            .MapPost("/{name}/enqueue", EnqueueAsync)
+            .WithName("enqueueMessages")
+            .WithCommandProblems()
+            .WithProblem<QueueFullException>(QueueProblems.Full)
+            .TakingIdempotencyKeys();
+        queues
+            .MapPost("/{name}/dequeue", DequeueAsync)
+            .WithName("dequeueMessages")
+            .WithMetadata(new AnswersAtLength())
+            .WithCommandProblems()
+            .WithProblems(ProblemKind.TooManyWaiters)
+            .TakingIdempotencyKeys();
         queues.MapPost("/{name}/ack", AckAsync).WithName("ackMessages").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
         queues.MapPost("/{name}/nack", NackAsync).WithName("nackMessages").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        queues.MapPost("/{name}/extend", ExtendAsync).WithName("extendMessages").WithCommandProblems().TakingIdempotencyKeys().KeepingOrEnding();
-        queues.MapPost("/{name}/pause", PauseAsync).WithName("pauseQueue").WithPermission("queues", Verb.Admin).WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys().TakingReasons();
-        queues.MapPost("/{name}/resume", ResumeAsync).WithName("resumeQueue").WithPermission("queues", Verb.Admin).WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys().TakingReasons();
+        queues
+            .MapPost("/{name}/extend", ExtendAsync)
+            .WithName("extendMessages")
+            .WithCommandProblems()
+            .TakingIdempotencyKeys()
+            .KeepingOrEnding();
+        queues
+            .MapPost("/{name}/pause", PauseAsync)
+            .WithName("pauseQueue")
+            .WithPermission("queues", Verb.Admin)
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys()
+            .TakingReasons();
+        queues
+            .MapPost("/{name}/resume", ResumeAsync)
+            .WithName("resumeQueue")
+            .WithPermission("queues", Verb.Admin)
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys()
+            .TakingReasons();
         queues.MapGet("/{name}/events", ListenAsync).WithName("listenToQueue").WithProblems(ProblemKind.TooManyWaiters);
         queues.MapMessages();
     }
@@ -38,7 +75,9 @@ internal static class QueueEndpoints
     private static async Task<Answer<QueueListReply>> ListAsync(PageQuery query, Coordination coordination, CancellationToken cancellation)
     {
         Page<QueueState> page = await query.ReadAsync(
-            (prefix, after, limit) => coordination.Queues.ListAsync(prefix, after, limit, cancellation), state => state.Name);
+            (prefix, after, limit) => coordination.Queues.ListAsync(prefix, after, limit, cancellation),
+            state => state.Name
+        );
         return JsonAnswer.Ok(new QueueListReply([.. page.Items.Select(queue => queue.ToReply())], page.Next, page.Prefixes));
     }
 
@@ -48,7 +87,11 @@ internal static class QueueEndpoints
     /// whether these have changed.
     /// </remarks>
     private static async Task<Results<TaggedAnswer<QueueReply>, NotModified, QueueNotFound>> GetAsync(
-        NameInPath path, KnownTags known, Coordination coordination, CancellationToken cancellation)
+        NameInPath path,
+        KnownTags known,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         QueueState? queue = await coordination.Queues.GetAsync(path.Name, cancellation);
         return queue is null ? new QueueNotFound(path.Name)
@@ -62,10 +105,19 @@ internal static class QueueEndpoints
     /// present settings have one of the entity tags, or there is a queue (`*`); with `If-None-Match: *` only if there is none.
     /// </remarks>
     private static async Task<Results<TaggedAnswer<QueueReply>, QueueChanged>> SetAsync(
-        Command<SetQueueRequest> command, Preconditions conditions, Coordination coordination, CancellationToken cancellation)
+        Command<SetQueueRequest> command,
+        Preconditions conditions,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         QueueState? queue = await coordination.Queues.SetAsync(
-            command.Name, command.Body.ToRecipe(), conditions.ToCondition(), command.Key, cancellation);
+            command.Name,
+            command.Body.ToRecipe(),
+            conditions.ToCondition(),
+            command.Key,
+            cancellation
+        );
         return queue is null ? new QueueChanged(command.Name) : Tagged(queue);
     }
 
@@ -75,7 +127,12 @@ internal static class QueueEndpoints
     /// the settings have one of the entity tags.
     /// </remarks>
     private static async Task<Results<NoContent, QueueNotFound, QueueChanged>> RemoveAsync(
-        NameInPath path, Preconditions conditions, KeyInHeader key, Coordination coordination, CancellationToken cancellation) =>
+        NameInPath path,
+        Preconditions conditions,
+        KeyInHeader key,
+        Coordination coordination,
+        CancellationToken cancellation
+    ) =>
         await coordination.Queues.RemoveAsync(path.Name, conditions.ToCondition(), key.Request, cancellation) switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),
@@ -87,13 +144,27 @@ internal static class QueueEndpoints
     /// <remarks>
     /// From the answer on it hands out no messages, on no instance, until it is resumed. It takes messages, and what consumers have they can acknowledge.
     /// </remarks>
-    private static async Task<Results<Answer<QueueReply>, QueueNotFound>> PauseAsync(NameInPath path, KeyInHeader key, Coordination coordination, CancellationToken cancellation) =>
-        await coordination.Queues.PauseAsync(path.Name, pauses: true, key.Request, cancellation) is { } queue ? JsonAnswer.Ok(queue.ToReply()) : new QueueNotFound(path.Name);
+    private static async Task<Results<Answer<QueueReply>, QueueNotFound>> PauseAsync(
+        NameInPath path,
+        KeyInHeader key,
+        Coordination coordination,
+        CancellationToken cancellation
+    ) =>
+        await coordination.Queues.PauseAsync(path.Name, pauses: true, key.Request, cancellation) is { } queue
+            ? JsonAnswer.Ok(queue.ToReply())
+            : new QueueNotFound(path.Name);
 
     /// <summary>Resume a queue</summary>
     /// <remarks>It hands out messages again. Consumers that wait get them at once.</remarks>
-    private static async Task<Results<Answer<QueueReply>, QueueNotFound>> ResumeAsync(NameInPath path, KeyInHeader key, Coordination coordination, CancellationToken cancellation) =>
-        await coordination.Queues.PauseAsync(path.Name, pauses: false, key.Request, cancellation) is { } queue ? JsonAnswer.Ok(queue.ToReply()) : new QueueNotFound(path.Name);
+    private static async Task<Results<Answer<QueueReply>, QueueNotFound>> ResumeAsync(
+        NameInPath path,
+        KeyInHeader key,
+        Coordination coordination,
+        CancellationToken cancellation
+    ) =>
+        await coordination.Queues.PauseAsync(path.Name, pauses: false, key.Request, cancellation) is { } queue
+            ? JsonAnswer.Ok(queue.ToReply())
+            : new QueueNotFound(path.Name);
 
     /// <summary>Put messages into a queue</summary>
     /// <remarks>
@@ -101,7 +172,10 @@ internal static class QueueEndpoints
     /// that has `maxLength` messages takes no more.
     /// </remarks>
     private static async Task<CreatedAnswer<EnqueueReply>> EnqueueAsync(
-        Command<EnqueueRequest> command, Coordination coordination, CancellationToken cancellation)
+        Command<EnqueueRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         EnqueueRequest request = command.Body;
         Recipes.NewMessage[] messages = [.. request.All.Select(message => message.ToRecipe())];
@@ -116,7 +190,11 @@ internal static class QueueEndpoints
     /// empty list, not an error; `paused` then tells whether the queue is paused. Fewer than `max` come if their bodies have more than 4 MiB.
     /// </remarks>
     private static async Task<Answer<DequeueReply>> DequeueAsync(
-        Command<DequeueRequest> command, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        Command<DequeueRequest> command,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         DequeueRequest request = command.Body;
         IReadOnlyList<LeasedMessage> messages = await coordination.Queues.DequeueAsync(
@@ -127,14 +205,23 @@ internal static class QueueEndpoints
             command.Key,
             cancellation,
             context.Features.Get<CallerLiveness>(),
-            request.Owner ?? CallerAddress.Of(context));
-        return JsonAnswer.Ok(new DequeueReply([.. messages.Select(message => message.ToReply())], messages.Count > 0 ? null : coordination.Queues.IsPaused(command.Name)));
+            request.Owner ?? CallerAddress.Of(context)
+        );
+        return JsonAnswer.Ok(
+            new DequeueReply(
+                [.. messages.Select(message => message.ToReply())],
+                messages.Count > 0 ? null : coordination.Queues.IsPaused(command.Name)
+            )
+        );
     }
 
     /// <summary>Acknowledge messages</summary>
     /// <remarks>Removes the messages for good. Leases that had ended are listed as lost; if there is but one and it had ended, that is a 410 with the same list.</remarks>
     private static async Task<Results<Answer<AckReply>, LeaseLost>> AckAsync(
-        Command<AckRequest> command, Coordination coordination, CancellationToken cancellation)
+        Command<AckRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
         IReadOnlyList<string> lost = await coordination.Queues.AckAsync(command.Name, leases, command.Key, cancellation);
@@ -147,23 +234,38 @@ internal static class QueueEndpoints
     /// letters. The `reason` stays with them. Lost leases are returned as by ack.
     /// </remarks>
     private static async Task<Results<Answer<NackReply>, LeaseLost>> NackAsync(
-        Command<NackRequest> command, Coordination coordination, CancellationToken cancellation)
+        Command<NackRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
         TimeSpan? delay = command.Body.DelayMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
-        IReadOnlyList<string> lost = await coordination.Queues.NackAsync(command.Name, leases, delay, command.Key, cancellation, command.Body.Reason);
+        IReadOnlyList<string> lost = await coordination.Queues.NackAsync(
+            command.Name,
+            leases,
+            delay,
+            command.Key,
+            cancellation,
+            command.Body.Reason
+        );
         return leases.Length == 1 && lost.Count == 1 ? new LeaseLost(lost) : JsonAnswer.Ok(new NackReply(leases.Length - lost.Count, lost));
     }
 
     /// <summary>Extend leases</summary>
     /// <remarks>The leases begin anew and last `leaseMs`, counted from the sending of the request. Lost leases are returned as by ack.</remarks>
     private static async Task<Results<Answer<ExtendReply>, LeaseLost>> ExtendAsync(
-        Command<ExtendRequest> command, Coordination coordination, CancellationToken cancellation)
+        Command<ExtendRequest> command,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         string[] leases = [.. command.Body.LeaseIds.Distinct(StringComparer.Ordinal)];
         TimeSpan? lease = command.Body.LeaseMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null;
         IReadOnlyList<string> lost = await coordination.Queues.ExtendAsync(command.Name, leases, lease, command.Key, cancellation);
-        return leases.Length == 1 && lost.Count == 1 ? new LeaseLost(lost) : JsonAnswer.Ok(new ExtendReply(leases.Length - lost.Count, lost));
+        return leases.Length == 1 && lost.Count == 1
+            ? new LeaseLost(lost)
+            : JsonAnswer.Ok(new ExtendReply(leases.Length - lost.Count, lost));
     }
 
     /// <summary>Follow a queue</summary>
@@ -172,7 +274,12 @@ internal static class QueueEndpoints
     /// the queue, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance
     /// still knows it. The stream does not end.
     /// </remarks>
-    private static async Task<EventStream> ListenAsync(NameInPath path, LastEventId last, Coordination coordination, CancellationToken cancellation)
+    private static async Task<EventStream> ListenAsync(
+        NameInPath path,
+        LastEventId last,
+        Coordination coordination,
+        CancellationToken cancellation
+    )
     {
         Subscription<QueueEvent> events = await coordination.Queues.Messages.ListenAsync(path.Name, last.Value, cancellation);
         return events.ToStream();

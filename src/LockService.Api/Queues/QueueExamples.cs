@@ -8,15 +8,13 @@ internal static class QueueExamples
     internal const string Message = "6d0e2c97b1f04a35-5-42";
     private const string Delivery = $"c45762d307ab6fa7b4794dcc50f1ab6c-{Message}";
 
-    private const string QueueReply =
-        """
+    private const string QueueReply = """
         { "name": "mails", "ready": 12, "delayed": 0, "leased": 3, "deadLettered": 1, "oldestAgeMs": 4200, "paused": false,
           "settings": { "maxLength": 100000, "maxDeliveries": 5, "backoffMs": 1000, "maxBackoffMs": 300000, "onDeadLetter": "continue", "deduplicate": "window",
             "deduplicationWindowMs": 300000 } }
         """;
 
-    private const string DeadMessage =
-        $$"""
+    private const string DeadMessage = $$"""
         { "messageId": "{{Message}}", "state": "dead", "body": { "invoice": 1017 }, "priority": 5, "deliveryCount": 5, "enqueuedAt": "2026-01-31T09:15:00.000Z",
           "deliveries": [{ "at": "2026-01-31T09:16:00.000Z", "ended": "nacked", "owner": "mailer-2", "reason": "no such address" }] }
         """;
@@ -38,8 +36,7 @@ internal static class QueueExamples
         Replies = new Dictionary<string, string>
         {
             ["enqueueMessages"] = $$"""{ "messageId": "{{Message}}" }""",
-            ["dequeueMessages"] =
-                $$"""
+            ["dequeueMessages"] = $$"""
                 { "messages": [{ "messageId": "{{Message}}", "leaseId": "{{Delivery}}", "body": { "invoice": 1017 }, "priority": 5, "deliveryCount": 1,
                   "enqueuedAt": "2026-01-31T09:15:00.000Z", "leaseMs": 30000 }] }
                 """,
@@ -48,8 +45,7 @@ internal static class QueueExamples
             ["getQueue"] = QueueReply,
             ["setQueue"] = QueueReply,
             ["listQueues"] = $$"""{ "items": [{{QueueReply}}], "next": "mails" }""",
-            ["listMessages"] =
-                $$"""
+            ["listMessages"] = $$"""
                 { "items": [{{DeadMessage}}], "next": null }
                 """,
             ["getMessage"] = DeadMessage,
@@ -57,8 +53,7 @@ internal static class QueueExamples
             ["pauseQueue"] = QueueReply.Replace("\"paused\": false", "\"paused\": true", StringComparison.Ordinal),
             ["resumeQueue"] = QueueReply,
             ["redriveMessages"] = """{ "redriven": 3 }""",
-            ["listenToQueue"] =
-                $$$"""
+            ["listenToQueue"] = $$$"""
                 event: resync
                 id: 5f0c1a7e90b2-17
                 data: {"name":"mails","ready":12,"delayed":0,"leased":3,"deadLettered":0,"oldestAgeMs":4200,"paused":false,"settings":{"maxLength":100000,"maxDeliveries":5,"backoffMs":1000,"maxBackoffMs":300000,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":300000}}

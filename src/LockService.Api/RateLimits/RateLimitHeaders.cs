@@ -19,10 +19,24 @@ internal static class RateLimitHeaders
 
     internal static void Set(HttpResponse response, IEnumerable<(TakeResult Result, TakeOptions Options)> taken)
     {
-        response.Headers[Left] = string.Join(", ", taken.Select(one =>
-            string.Create(CultureInfo.InvariantCulture, $"\"{Quoted(one.Result.Name)}\";r={one.Result.Remaining};t={Seconds(one.Result.Reset)}")));
-        response.Headers[Policy] = string.Join(", ", taken.Select(one =>
-            string.Create(CultureInfo.InvariantCulture, $"\"{Quoted(one.Result.Name)}\";q={one.Options.Limit}{(one.Options.Period is null ? $";w={Seconds(one.Options.Window)}" : "")}")));
+        response.Headers[Left] = string.Join(
+            ", ",
+            taken.Select(one =>
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"\"{Quoted(one.Result.Name)}\";r={one.Result.Remaining};t={Seconds(one.Result.Reset)}"
+                )
+            )
+        );
+        response.Headers[Policy] = string.Join(
+            ", ",
+            taken.Select(one =>
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"\"{Quoted(one.Result.Name)}\";q={one.Options.Limit}{(one.Options.Period is null ? $";w={Seconds(one.Options.Window)}" : "")}"
+                )
+            )
+        );
     }
 
     /// <summary>Headers are ASCII. Other names are escaped as in a path; within ASCII names need no escape in quotes.</summary>

@@ -15,16 +15,22 @@ namespace LockService.Api.Requests;
 /// <param name="Bytes">The body.</param>
 /// <param name="ContentType">What the caller says that it is; if it says nothing, JSON if it can be read as such.</param>
 /// <param name="Key">Under which key the request may be repeated; null for none.</param>
-internal readonly record struct AnyBody(string Name, byte[] Bytes, string ContentType, KeyedRequest? Key) : IEndpointParameterMetadataProvider
+internal readonly record struct AnyBody(string Name, byte[] Bytes, string ContentType, KeyedRequest? Key)
+    : IEndpointParameterMetadataProvider
 {
     private const int MaxTypeLength = 200;
 
     private const string Identity = "identity";
 
     private static readonly ProblemResult s_encoded = new(
-        ProblemKind.UnsupportedMediaType, "The body is kept as it comes, and its readers are not told of a Content-Encoding: send it without one.");
+        ProblemKind.UnsupportedMediaType,
+        "The body is kept as it comes, and its readers are not told of a Content-Encoding: send it without one."
+    );
 
-    private static readonly ProblemResult s_tooLarge = new(ProblemKind.TooLarge, $"The body has more than {Recipes.Configuration.MaxBodyBytes / 1024 / 1024} MiB.");
+    private static readonly ProblemResult s_tooLarge = new(
+        ProblemKind.TooLarge,
+        $"The body has more than {Recipes.Configuration.MaxBodyBytes / 1024 / 1024} MiB."
+    );
 
     public static async ValueTask<AnyBody> BindAsync(HttpContext context)
     {

@@ -23,7 +23,12 @@ internal static class BodyBytes
     /// <param name="refusal">What a larger one is answered with.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="ProblemException">The body is too large.</exception>
-    internal static async ValueTask<ReadResult> ReadToEndAsync(HttpRequest request, long most, ProblemResult refusal, CancellationToken cancellation)
+    internal static async ValueTask<ReadResult> ReadToEndAsync(
+        HttpRequest request,
+        long most,
+        ProblemResult refusal,
+        CancellationToken cancellation
+    )
     {
         PipeReader reader = request.BodyReader;
         LongBody? longBody = null;
@@ -51,7 +56,11 @@ internal static class BodyBytes
                 {
                     LongBodies others = request.HttpContext.RequestServices.GetRequiredService<LongBodies>();
                     longBody ??= await others.BeginAsync(request.HttpContext);
-                    await (length > LongBodies.LargeBytes && !longBody.IsLarge ? others.GrowAsync(longBody, request.HttpContext) : Task.CompletedTask);
+                    await (
+                        length > LongBodies.LargeBytes && !longBody.IsLarge
+                            ? others.GrowAsync(longBody, request.HttpContext)
+                            : Task.CompletedTask
+                    );
                 }
             }
         }

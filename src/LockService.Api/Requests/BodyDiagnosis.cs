@@ -83,8 +83,11 @@ internal static class BodyDiagnosis
         }
         catch (JsonException e)
         {
-            throw Malformed(FormattableString.Invariant(
-                $"The body is not JSON, or nested deeper than {ContractJson.MaxDepth} levels: see line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}."));
+            throw Malformed(
+                FormattableString.Invariant(
+                    $"The body is not JSON, or nested deeper than {ContractJson.MaxDepth} levels: see line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}."
+                )
+            );
         }
     }
 
@@ -98,9 +101,12 @@ internal static class BodyDiagnosis
         catch (JsonException e)
         {
             string path = e.Path is ['$', '.', .. var rest] && rest.Length > 0 ? rest : member.Name;
-            errors.Add(path, path == member.Name || IsOurs(e.Message)
-                ? Expectation(known.PropertyType, e.Message)
-                : "is not allowed here, is given more than once, or has a wrong type.");
+            errors.Add(
+                path,
+                path == member.Name || IsOurs(e.Message)
+                    ? Expectation(known.PropertyType, e.Message)
+                    : "is not allowed here, is given more than once, or has a wrong type."
+            );
             return false;
         }
     }
@@ -110,19 +116,22 @@ internal static class BodyDiagnosis
 
     /// <param name="type">What should be there.</param>
     /// <param name="message">Why it is not.</param>
-    private static string Expectation(Type type, string message) => type switch
-    {
-        _ when IsOurs(message) => message,
-        _ when type == typeof(long) || type == typeof(long?) => "must be an integer of at most 64 bits, written without fraction and exponent.",
-        _ when type == typeof(int) || type == typeof(int?) => "must be an integer of at most 32 bits, written without fraction and exponent.",
-        _ when type == typeof(string) => "must be a string.",
-        _ when type == typeof(bool) => "must be true or false.",
-        _ when type == typeof(JsonText) => "must not have an object with duplicate members in it.",
-        _ when type == typeof(IReadOnlyDictionary<string, string>) => "must be an object whose members are all strings.",
-        _ when type == typeof(IReadOnlyList<string>) => "must be an array of strings.",
-        _ when type.IsGenericType => "must be an array of objects.",
-        _ => "must be an object.",
-    };
+    private static string Expectation(Type type, string message) =>
+        type switch
+        {
+            _ when IsOurs(message) => message,
+            _ when type == typeof(long) || type == typeof(long?) =>
+                "must be an integer of at most 64 bits, written without fraction and exponent.",
+            _ when type == typeof(int) || type == typeof(int?) =>
+                "must be an integer of at most 32 bits, written without fraction and exponent.",
+            _ when type == typeof(string) => "must be a string.",
+            _ when type == typeof(bool) => "must be true or false.",
+            _ when type == typeof(JsonText) => "must not have an object with duplicate members in it.",
+            _ when type == typeof(IReadOnlyDictionary<string, string>) => "must be an object whose members are all strings.",
+            _ when type == typeof(IReadOnlyList<string>) => "must be an array of strings.",
+            _ when type.IsGenericType => "must be an array of objects.",
+            _ => "must be an object.",
+        };
 
     private static byte[] Write(Dictionary<string, JsonElement> members)
     {

@@ -23,6 +23,13 @@ internal readonly record struct ForceInQuery(bool IsForced) : IEndpointParameter
         return errors.None ? new(new ForceInQuery(text == "true")) : throw new ProblemException(new InvalidRequest(errors));
     }
 
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(new ParameterMetadata(
-        ParameterLocation.Query, Parameter, "Also while somebody has it.", new() { Type = JsonSchemaType.Boolean, Default = false }));
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                Parameter,
+                "Also while somebody has it.",
+                new() { Type = JsonSchemaType.Boolean, Default = false }
+            )
+        );
 }

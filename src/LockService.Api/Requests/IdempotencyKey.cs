@@ -22,13 +22,17 @@ internal static class IdempotencyKey
     /// <summary>The rule as the document tells it: up to 128 characters, or as many in quotes, where quotes and backslashes have a backslash before them.</summary>
     internal const string Pattern = """^([!#-~]([ -~]{0,126}[!-~])?|"([ !#-\[\]-~]|\\["\\]){1,128}")$""";
 
-    private const string Rule = "must be given once and have 1 to 128 printable ASCII characters; quotes around it do not count, but come in pairs.";
+    private const string Rule =
+        "must be given once and have 1 to 128 printable ASCII characters; quotes around it do not count, but come in pairs.";
 
     /// <summary>Notes what is wrong with the key: with its form, or with giving one at all to an endpoint that would ignore it.</summary>
     internal static void Check(HttpContext context, ref RequestErrors? errors)
     {
-        if (HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method)
-            || !context.Request.Headers.TryGetValue(Header, out StringValues values))
+        if (
+            HttpMethods.IsGet(context.Request.Method)
+            || HttpMethods.IsHead(context.Request.Method)
+            || !context.Request.Headers.TryGetValue(Header, out StringValues values)
+        )
         {
             return;
         }
@@ -56,7 +60,8 @@ internal static class IdempotencyKey
         }
 
         // One message of a queue is another request than the next one.
-        string besides = $"\0{request.QueryString.Value}\0{request.Headers.IfMatch}\0{request.Headers.IfNoneMatch}{request.RouteValues.GetValueOrDefault("messageId")}";
+        string besides =
+            $"\0{request.QueryString.Value}\0{request.Headers.IfMatch}\0{request.Headers.IfNoneMatch}{request.RouteValues.GetValueOrDefault("messageId")}";
         body.AppendData(Encoding.UTF8.GetBytes(besides));
         // The route as it was written, whatever way the caller wrote it; the name is unescaped. Another principal's key is another key.
         string route = ((RouteEndpoint)context.GetEndpoint()!).RoutePattern.RawText!;
@@ -77,7 +82,8 @@ internal static class IdempotencyKey
 
                 return Task.CompletedTask;
             },
-            (context.Response, keyed));
+            (context.Response, keyed)
+        );
         return keyed;
     }
 
@@ -143,16 +149,25 @@ internal static class IdempotencyKeyExtensions
     /// <summary>Says that the endpoint takes an idempotency key and hands it on, and what it may answer then.</summary>
     /// <param name="endpoint">The endpoint.</param>
     /// <param name="inProgress">What it answers while the first request is still being served. Default: <see cref="ProblemKind.IdempotencyInProgress"/>.</param>
-    internal static RouteHandlerBuilder TakingIdempotencyKeys(this RouteHandlerBuilder endpoint, ProblemKind? inProgress = null) => endpoint
-        .WithMetadata(
-            new TakesIdempotencyKey(),
-            new ParameterMetadata(
-                ParameterLocation.Header,
-                IdempotencyKey.Header,
-                "A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.",
-                new() { Type = JsonSchemaType.String, Pattern = IdempotencyKey.Pattern }),
-            new HeaderMetadata(IdempotencyKey.ReplayedHeader, "Given, and `true`, if this is the answer to an earlier request with the same key."),
-            new HeaderMetadata(IdempotencyKey.RecordHeader, "Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes."))
-        .WithProblem<IdempotencyInProgressException>(inProgress ?? ProblemKind.IdempotencyInProgress)
-        .WithProblems(ProblemKind.IdempotencyMismatch);
+    internal static RouteHandlerBuilder TakingIdempotencyKeys(this RouteHandlerBuilder endpoint, ProblemKind? inProgress = null) =>
+        endpoint
+            .WithMetadata(
+                new TakesIdempotencyKey(),
+                new ParameterMetadata(
+                    ParameterLocation.Header,
+                    IdempotencyKey.Header,
+                    "A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait.",
+                    new() { Type = JsonSchemaType.String, Pattern = IdempotencyKey.Pattern }
+                ),
+                new HeaderMetadata(
+                    IdempotencyKey.ReplayedHeader,
+                    "Given, and `true`, if this is the answer to an earlier request with the same key."
+                ),
+                new HeaderMetadata(
+                    IdempotencyKey.RecordHeader,
+                    "Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes."
+                )
+            )
+            .WithProblem<IdempotencyInProgressException>(inProgress ?? ProblemKind.IdempotencyInProgress)
+            .WithProblems(ProblemKind.IdempotencyMismatch);
 }

@@ -42,6 +42,13 @@ internal readonly record struct KnownTags(IReadOnlyList<string>? Tags) : IEndpoi
         throw new ProblemException(new InvalidRequest(errors));
     }
 
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(new ParameterMetadata(
-        ParameterLocation.Header, Header, "The entity tags of what you have already.", new() { Type = JsonSchemaType.String }));
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Header,
+                Header,
+                "The entity tags of what you have already.",
+                new() { Type = JsonSchemaType.String }
+            )
+        );
 }

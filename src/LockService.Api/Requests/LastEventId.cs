@@ -12,6 +12,13 @@ internal readonly record struct LastEventId(string? Value) : IEndpointParameterM
 
     public static ValueTask<LastEventId> BindAsync(HttpContext context) => new(new LastEventId(context.Request.Headers[Header]));
 
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(new ParameterMetadata(
-        ParameterLocation.Header, Header, "The `id` of the last event of an earlier stream.", new() { Type = JsonSchemaType.String }));
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Header,
+                Header,
+                "The `id` of the last event of an earlier stream.",
+                new() { Type = JsonSchemaType.String }
+            )
+        );
 }

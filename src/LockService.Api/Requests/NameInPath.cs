@@ -21,8 +21,12 @@ internal readonly record struct NameInPath(string Name)
     internal static void Unescape(HttpContext context)
     {
         // What was escaped twice looks the same by now, and is no name.
-        if (context.Request.RouteValues.TryGetValue(Parameter, out object? value) && value is string text && text.Contains('%', StringComparison.Ordinal)
-            && !ApiPaths.AsWritten(context).Contains("%25", StringComparison.Ordinal))
+        if (
+            context.Request.RouteValues.TryGetValue(Parameter, out object? value)
+            && value is string text
+            && text.Contains('%', StringComparison.Ordinal)
+            && !ApiPaths.AsWritten(context).Contains("%25", StringComparison.Ordinal)
+        )
         {
             context.Request.RouteValues[Parameter] = text.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
         }

@@ -98,13 +98,15 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
                 }
 
                 // Names that are listed without being told may be behind the last one.
-                next = !names.IsPrefix ? null : _isOneLevel && page.Next is { } more && LevelOf(more) == last ? last : page.Next;
+                next =
+                    !names.IsPrefix ? null
+                    : _isOneLevel && page.Next is { } more && LevelOf(more) == last ? last
+                    : page.Next;
                 if (next is not null && (!_isOneLevel || (hasBodies && items.Count > 0) || ++reads == MaxReads))
                 {
                     return new Page<T>(items, next) { Prefixes = prefixes };
                 }
-            }
-            while (next is not null);
+            } while (next is not null);
         }
 
         return new Page<T>(items, null) { Prefixes = prefixes };
@@ -112,7 +114,9 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
 
     /// <summary>The name, or as much of it as is told of what goes on below the level that is asked for.</summary>
     private string LevelOf(string name) =>
-        _isOneLevel && name.IndexOf(ResourceNames.Separator, Math.Min(_prefix.Length, name.Length)) is >= 0 and var end ? name[..(end + 1)] : name;
+        _isOneLevel && name.IndexOf(ResourceNames.Separator, Math.Min(_prefix.Length, name.Length)) is >= 0 and var end
+            ? name[..(end + 1)]
+            : name;
 
     /// <summary>Follows all names with the prefix that the caller may read.</summary>
     /// <param name="listen">Listens to what begins with a prefix, and of that only to the names that a function accepts.</param>
@@ -126,7 +130,9 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         }
 
         IReadOnlyList<NamePattern> readable = _readable;
-        return errors.None ? listen(_prefix, name => readable.Any(names => names.Matches(name))) : throw new ProblemException(new InvalidRequest(errors));
+        return errors.None
+            ? listen(_prefix, name => readable.Any(names => names.Matches(name)))
+            : throw new ProblemException(new InvalidRequest(errors));
     }
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
@@ -134,20 +140,38 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, PrefixParameter, "What names must begin with.", NewName()));
         builder.Metadata.Add(DescribeLimit());
         builder.Metadata.Add(new AnswersAtLength());
-        builder.Metadata.Add(new ParameterMetadata(
-            ParameterLocation.Query, AfterParameter, "The name after which to begin: `next` of the page before.", NewName()));
-        builder.Metadata.Add(new ParameterMetadata(
-            ParameterLocation.Query, DelimiterParameter, "`/` lists one level, like a folder: `prefixes` has what goes on below it.", new() { Type = JsonSchemaType.String, Enum = [Delimiter] }));
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                AfterParameter,
+                "The name after which to begin: `next` of the page before.",
+                NewName()
+            )
+        );
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                DelimiterParameter,
+                "`/` lists one level, like a folder: `prefixes` has what goes on below it.",
+                new() { Type = JsonSchemaType.String, Enum = [Delimiter] }
+            )
+        );
     }
 
-    internal static ParameterMetadata DescribeLimit() => new(ParameterLocation.Query, LimitParameter, "The most items of the answer.", new()
-    {
-        Type = JsonSchemaType.Integer,
-        Format = "int32",
-        Minimum = "1",
-        Maximum = MaxLimit.ToString(CultureInfo.InvariantCulture),
-        Default = DefaultLimit,
-    });
+    internal static ParameterMetadata DescribeLimit() =>
+        new(
+            ParameterLocation.Query,
+            LimitParameter,
+            "The most items of the answer.",
+            new()
+            {
+                Type = JsonSchemaType.Integer,
+                Format = "int32",
+                Minimum = "1",
+                Maximum = MaxLimit.ToString(CultureInfo.InvariantCulture),
+                Default = DefaultLimit,
+            }
+        );
 
     private static string ReadName(IQueryCollection query, string parameter, RequestErrors errors)
     {
@@ -186,7 +210,13 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         return values.Count == 0 ? null : values[0];
     }
 
-    private static OpenApiSchema NewName() => new() { Type = JsonSchemaType.String, MaxLength = ResourceNames.MaxLength, Pattern = ResourceNames.BeginningPattern };
+    private static OpenApiSchema NewName() =>
+        new()
+        {
+            Type = JsonSchemaType.String,
+            MaxLength = ResourceNames.MaxLength,
+            Pattern = ResourceNames.BeginningPattern,
+        };
 
     private static bool ReadDelimiter(IQueryCollection query, RequestErrors errors)
     {

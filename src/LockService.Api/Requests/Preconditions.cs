@@ -40,10 +40,22 @@ internal readonly record struct Preconditions(bool? Exists, IReadOnlyList<long>?
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        builder.Metadata.Add(new ParameterMetadata(
-            ParameterLocation.Header, IfMatch, "`*`, or entity tags of which the present one must be one.", new() { Type = JsonSchemaType.String }));
-        builder.Metadata.Add(new ParameterMetadata(
-            ParameterLocation.Header, IfNoneMatch, "`*`: there must be nothing yet.", new() { Type = JsonSchemaType.String, Enum = ["*"] }));
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Header,
+                IfMatch,
+                "`*`, or entity tags of which the present one must be one.",
+                new() { Type = JsonSchemaType.String }
+            )
+        );
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Header,
+                IfNoneMatch,
+                "`*`: there must be nothing yet.",
+                new() { Type = JsonSchemaType.String, Enum = ["*"] }
+            )
+        );
         builder.Metadata.Add(new ProblemMetadata(ProblemKind.PreconditionFailed));
     }
 
@@ -55,15 +67,19 @@ internal readonly record struct Preconditions(bool? Exists, IReadOnlyList<long>?
 
     private static Preconditions FromMatch(StringValues header, RequestErrors errors)
     {
-        if (!EntityTagHeaderValue.TryParseStrictList([.. header.OfType<string>()], out IList<EntityTagHeaderValue>? tags)
-            || (tags.Count > 1 && tags.Contains(EntityTagHeaderValue.Any)))
+        if (
+            !EntityTagHeaderValue.TryParseStrictList([.. header.OfType<string>()], out IList<EntityTagHeaderValue>? tags)
+            || (tags.Count > 1 && tags.Contains(EntityTagHeaderValue.Any))
+        )
         {
             errors.Add(IfMatch, "must be * or a list of entity tags, each in double quotes, as ETag gives them.");
             return default;
         }
 
         // A tag that this service never gives, a weak one above all, is as good as one of another version.
-        return tags.Contains(EntityTagHeaderValue.Any) ? new(true, null) : new(true, [.. tags.Where(tag => !tag.IsWeak).Select(tag => VersionOf(tag.Tag.Value)).OfType<long>()]);
+        return tags.Contains(EntityTagHeaderValue.Any)
+            ? new(true, null)
+            : new(true, [.. tags.Where(tag => !tag.IsWeak).Select(tag => VersionOf(tag.Tag.Value)).OfType<long>()]);
     }
 
     private static Preconditions FromNoneMatch(StringValues header, RequestErrors errors)

@@ -18,7 +18,11 @@ internal static class QueryNumbers
             return null;
         }
 
-        if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value) && value >= min && value <= max)
+        if (
+            long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value)
+            && value >= min
+            && value <= max
+        )
         {
             return value;
         }
@@ -32,18 +36,26 @@ internal static class QueryNumbers
         TimeSpan.FromMilliseconds(Read(context, WaitParameter, 0, LeaseLimits.MaxWaitMs, errors) ?? 0);
 
     /// <summary>Describes one; without bounds that those of 64 bits make superfluous.</summary>
-    internal static ParameterMetadata Describe(string parameter, string text, long min = long.MinValue, long max = long.MaxValue, long? standard = null) => new(
-        ParameterLocation.Query,
-        parameter,
-        text,
-        new OpenApiSchema
-        {
-            Type = JsonSchemaType.Integer,
-            Format = "int64",
-            Minimum = min == long.MinValue ? null : min.ToString(CultureInfo.InvariantCulture),
-            Maximum = max == long.MaxValue ? null : max.ToString(CultureInfo.InvariantCulture),
-            Default = standard,
-        });
+    internal static ParameterMetadata Describe(
+        string parameter,
+        string text,
+        long min = long.MinValue,
+        long max = long.MaxValue,
+        long? standard = null
+    ) =>
+        new(
+            ParameterLocation.Query,
+            parameter,
+            text,
+            new OpenApiSchema
+            {
+                Type = JsonSchemaType.Integer,
+                Format = "int64",
+                Minimum = min == long.MinValue ? null : min.ToString(CultureInfo.InvariantCulture),
+                Maximum = max == long.MaxValue ? null : max.ToString(CultureInfo.InvariantCulture),
+                Default = standard,
+            }
+        );
 
     /// <summary>Describes how long to wait.</summary>
     internal static ParameterMetadata DescribeWait(string text) => Describe(WaitParameter, text, 0, LeaseLimits.MaxWaitMs, standard: 0);

@@ -33,19 +33,32 @@ internal readonly record struct ReasonInQuery(string? Reason) : IEndpointParamet
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(Describe());
 
-    internal static ParameterMetadata Describe() => new(
-        ParameterLocation.Query,
-        Parameter,
-        "Why, for the log.",
-        new() { Type = JsonSchemaType.String, MinLength = 1, MaxLength = ForceReleaseOptions.MaxReasonLength, Pattern = LeaseIds.Pattern });
+    internal static ParameterMetadata Describe() =>
+        new(
+            ParameterLocation.Query,
+            Parameter,
+            "Why, for the log.",
+            new()
+            {
+                Type = JsonSchemaType.String,
+                MinLength = 1,
+                MaxLength = ForceReleaseOptions.MaxReasonLength,
+                Pattern = LeaseIds.Pattern,
+            }
+        );
 }
 
 internal static class ReasonInQueryExtensions
 {
     /// <summary>Declares that callers may say why, although the handler need not know it: the audit tells it.</summary>
-    internal static RouteHandlerBuilder TakingReasons(this RouteHandlerBuilder endpoint) => endpoint.WithMetadata(ReasonInQuery.Describe()).AddEndpointFilter(async (call, next) =>
-    {
-        await ReasonInQuery.BindAsync(call.HttpContext);
-        return await next(call);
-    });
+    internal static RouteHandlerBuilder TakingReasons(this RouteHandlerBuilder endpoint) =>
+        endpoint
+            .WithMetadata(ReasonInQuery.Describe())
+            .AddEndpointFilter(
+                async (call, next) =>
+                {
+                    await ReasonInQuery.BindAsync(call.HttpContext);
+                    return await next(call);
+                }
+            );
 }

@@ -30,7 +30,12 @@ internal static class RequestBody<T>
 
     /// <summary>Reads and checks the body; what is wrong with its members is added to the errors, and its bytes to the digest.</summary>
     /// <exception cref="ProblemException">There is no JSON object to speak of.</exception>
-    internal static async ValueTask<T> ReadAsync(HttpRequest request, IncrementalHash? digest, RequestErrors errors, CancellationToken cancellation)
+    internal static async ValueTask<T> ReadAsync(
+        HttpRequest request,
+        IncrementalHash? digest,
+        RequestErrors errors,
+        CancellationToken cancellation
+    )
     {
         T? body = s_empty;
         if (request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: false })
@@ -90,13 +95,25 @@ internal static class RequestBody<T>
             return;
         }
 
-        bool json = MediaTypeHeaderValue.TryParse(contentType, out MediaTypeHeaderValue? type)
-            && (type.MediaType.Equals("application/json", StringComparison.OrdinalIgnoreCase) || type.Suffix.Equals("json", StringComparison.OrdinalIgnoreCase))
-            && (!type.Charset.HasValue || type.Charset.Equals("utf-8", StringComparison.OrdinalIgnoreCase) || type.Charset.Equals("\"utf-8\"", StringComparison.OrdinalIgnoreCase));
+        bool json =
+            MediaTypeHeaderValue.TryParse(contentType, out MediaTypeHeaderValue? type)
+            && (
+                type.MediaType.Equals("application/json", StringComparison.OrdinalIgnoreCase)
+                || type.Suffix.Equals("json", StringComparison.OrdinalIgnoreCase)
+            )
+            && (
+                !type.Charset.HasValue
+                || type.Charset.Equals("utf-8", StringComparison.OrdinalIgnoreCase)
+                || type.Charset.Equals("\"utf-8\"", StringComparison.OrdinalIgnoreCase)
+            );
         if (!json)
         {
-            throw new ProblemException(new ProblemResult(
-                ProblemKind.UnsupportedMediaType, "The body must be JSON in UTF-8 and say so: Content-Type: application/json."));
+            throw new ProblemException(
+                new ProblemResult(
+                    ProblemKind.UnsupportedMediaType,
+                    "The body must be JSON in UTF-8 and say so: Content-Type: application/json."
+                )
+            );
         }
     }
 }

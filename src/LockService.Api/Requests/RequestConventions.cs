@@ -9,7 +9,11 @@ namespace LockService.Api.Requests;
 /// a problem.
 /// </summary>
 internal sealed partial class RequestConventions(
-    RequestDelegate next, ProblemMapper problems, IHostApplicationLifetime lifetime, ILogger<RequestConventions> log)
+    RequestDelegate next,
+    ProblemMapper problems,
+    IHostApplicationLifetime lifetime,
+    ILogger<RequestConventions> log
+)
 {
     private const string RequestIdHeader = "X-Request-Id";
 
@@ -111,8 +115,13 @@ internal sealed partial class RequestConventions(
 
         if (request.QueryString.HasValue && ApiPaths.Have(request.Path))
         {
-            IReadOnlyList<ParameterMetadata> known = request.HttpContext.GetEndpoint()?.Metadata.GetOrderedMetadata<ParameterMetadata>() ?? [];
-            foreach (string parameter in request.Query.Keys.Except(known.Where(one => one.Place == ParameterLocation.Query).Select(one => one.Name)))
+            IReadOnlyList<ParameterMetadata> known = request.HttpContext.GetEndpoint()?.Metadata.GetOrderedMetadata<ParameterMetadata>()
+                ?? [];
+            foreach (
+                string parameter in request.Query.Keys.Except(
+                    known.Where(one => one.Place == ParameterLocation.Query).Select(one => one.Name)
+                )
+            )
             {
                 (errors ??= new()).Add(parameter, "is not a known query parameter; members of a command go into its JSON body.");
             }

@@ -12,7 +12,8 @@ internal static class RequestMetrics
         "s",
         "Time from a request to its answer, by method, route and status",
         null,
-        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5, 10] });
+        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5, 10] }
+    );
 
     /// <summary>Callers may invent others, and must not fill the memory with them.</summary>
     private static readonly HashSet<string> s_methods = ["GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH", "LOCK", "UNLOCK"];
@@ -33,7 +34,8 @@ internal static class RequestMetrics
                 TimeProvider.System.GetElapsedTime(begun).TotalSeconds,
                 new("http.request.method", s_methods.Contains(method) ? method : "_OTHER"),
                 new("http.route", (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? ""),
-                new("http.response.status_code", s_statuses[context.Response.StatusCode % s_statuses.Length]));
+                new("http.response.status_code", s_statuses[context.Response.StatusCode % s_statuses.Length])
+            );
         }
     }
 }

@@ -16,10 +16,12 @@ internal static class WaitPreference
     /// <summary>Shortens the wait. Other preferences, and what is no preference, are ignored, as the standard wants it.</summary>
     internal static void Apply(HttpContext context, IWaitingRequest request)
     {
-        if (context.Request.Headers.TryGetValue(Header, out StringValues values)
+        if (
+            context.Request.Headers.TryGetValue(Header, out StringValues values)
             && NameValueHeaderValue.TryParseList([.. values.OfType<string>()], out IList<NameValueHeaderValue>? preferences)
             && preferences.FirstOrDefault(one => one.Name.Equals("wait", StringComparison.OrdinalIgnoreCase)) is { } wait
-            && int.TryParse(wait.Value, NumberStyles.None, CultureInfo.InvariantCulture, out int seconds))
+            && int.TryParse(wait.Value, NumberStyles.None, CultureInfo.InvariantCulture, out int seconds)
+        )
         {
             request.WaitMs = Math.Min(request.WaitMs, seconds * 1000L);
         }

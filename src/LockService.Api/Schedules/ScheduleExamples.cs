@@ -5,13 +5,11 @@ namespace LockService.Api.Schedules;
 /// <summary>The document's examples about schedules.</summary>
 internal static class ScheduleExamples
 {
-    private const string Settings =
-        """
+    private const string Settings = """
         "queue": "reports", "message": { "body": { "report": "sales" } }, "cron": "30 2 * * *", "timeZone": "Europe/Berlin", "missed": "once"
         """;
 
-    private const string ScheduleReply =
-        $$"""
+    private const string ScheduleReply = $$"""
         { "name": "nightly", {{Settings}},
           "nextAt": "2026-02-01T01:30:00.000Z", "lastAt": "2026-01-31T01:30:00.000Z", "lastMessageId": "6d0e2c97b1f04a35-0-42" }
         """;

@@ -5,7 +5,10 @@ using Microsoft.AspNetCore.Http.Metadata;
 namespace LockService.Api.Schedules;
 
 /// <summary>404: the schedule does not exist.</summary>
-internal sealed class ScheduleNotFound(string name) : ProblemResult(ProblemKind.NotFound, $"There is no schedule '{name}'."), IEndpointMetadataProvider
+internal sealed class ScheduleNotFound(string name)
+    : ProblemResult(ProblemKind.NotFound, $"There is no schedule '{name}'."),
+        IEndpointMetadataProvider
 {
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
 }

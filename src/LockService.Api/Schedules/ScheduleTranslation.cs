@@ -42,21 +42,26 @@ internal static class ScheduleTranslation
             skipsMissed ? Skip : "once",
             schedule.NextAt,
             schedule.LastAt,
-            schedule.LastMessageId);
+            schedule.LastMessageId
+        );
     }
 
-    private static ScheduleTimes TimesOf(SetScheduleRequest request) => new()
-    {
-        Cron = request.Cron,
-        TimeZone = request.Cron is null ? null : request.TimeZone ?? "UTC",
-        Interval = request.EveryMs is { } every ? TimeSpan.FromMilliseconds(every) : null,
-    };
+    private static ScheduleTimes TimesOf(SetScheduleRequest request) =>
+        new()
+        {
+            Cron = request.Cron,
+            TimeZone = request.Cron is null ? null : request.TimeZone ?? "UTC",
+            Interval = request.EveryMs is { } every ? TimeSpan.FromMilliseconds(every) : null,
+        };
 
     private static Contracts.NewMessage ToContract(this Recipes.NewMessage message)
     {
         var body = new Contracts.NewMessage
         {
-            Body = new JsonText(message.Body), Priority = message.Priority, DelayMs = message.Delay.ToMilliseconds(), TtlMs = message.TimeToLive?.ToMilliseconds(),
+            Body = new JsonText(message.Body),
+            Priority = message.Priority,
+            DelayMs = message.Delay.ToMilliseconds(),
+            TtlMs = message.TimeToLive?.ToMilliseconds(),
         };
         body = message.GroupId is { } group ? body with { GroupId = group } : body;
         return message.DeduplicationKey is { } key ? body with { DeduplicationKey = key } : body;

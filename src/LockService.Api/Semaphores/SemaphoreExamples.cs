@@ -6,19 +6,16 @@ namespace LockService.Api.Semaphores;
 internal static class SemaphoreExamples
 {
     /// <summary>A holder, as all answers show one.</summary>
-    internal const string Holder =
-        """
+    internal const string Holder = """
         { "owner": "billing-7", "permits": 2, "fencingToken": 4294967338, "acquiredAt": "2026-01-31T09:15:00.000Z", "remainingMs": 21500, "metadata": { "job": "42" } }
         """;
 
-    private const string Lease =
-        $$"""
+    private const string Lease = $$"""
         { "name": "licences", "permits": 2, "leaseId": "{{Examples.Lease}}", "fencingToken": 4294967338, "owner": "billing-7", "ttlMs": 30000, "waitedMs": 0,
           "acquiredAt": "2026-01-31T09:15:00.000Z", "expiresAt": "2026-01-31T09:15:30.000Z" }
         """;
 
-    private const string State =
-        $$"""
+    private const string State = $$"""
         { "name": "licences", "limit": 5, "available": 3, "holders": [{{Holder}}],
           "waiters": [{ "position": 1, "owner": "billing-8", "permits": 4, "waitingMs": 1200 }], "queueLength": 1 }
         """;
@@ -28,7 +25,8 @@ internal static class SemaphoreExamples
         Requests = new Dictionary<string, string>
         {
             ["setSemaphore"] = """{ "limit": 5 }""",
-            ["acquirePermits"] = """{ "permits": 2, "limit": 5, "ttlMs": 30000, "waitMs": 0, "owner": "billing-7", "metadata": { "job": "42" } }""",
+            ["acquirePermits"] =
+                """{ "permits": 2, "limit": 5, "ttlMs": 30000, "waitMs": 0, "owner": "billing-7", "metadata": { "job": "42" } }""",
             ["renewPermits"] = $$"""{ "leaseId": "{{Examples.Lease}}", "ttlMs": 30000 }""",
             ["releasePermits"] = $$"""{ "leaseId": "{{Examples.Lease}}" }""",
         },
@@ -39,8 +37,7 @@ internal static class SemaphoreExamples
             ["renewPermits"] = Lease,
             ["getSemaphore"] = State,
             ["listSemaphores"] = $$"""{ "items": [{{State}}], "next": "licences" }""",
-            ["listenToSemaphore"] =
-                """
+            ["listenToSemaphore"] = """
                 event: resync
                 id: 5f0c1a7e90b2-17
                 data: {"name":"licences","limit":5,"available":5,"holders":[],"waiters":[],"queueLength":0}

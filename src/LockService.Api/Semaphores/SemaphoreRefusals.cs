@@ -10,7 +10,11 @@ namespace LockService.Api.Semaphores;
 internal static class SemaphoreProblems
 {
     internal static readonly ProblemKind NoPermits = new(
-        SemaphoreErrorCodes.NoPermits, 409, "There are not enough free permits", "The semaphore 'licences' has 0 free permits of 5.")
+        SemaphoreErrorCodes.NoPermits,
+        409,
+        "There are not enough free permits",
+        "The semaphore 'licences' has 0 free permits of 5."
+    )
     {
         RetryAfter = TimeSpan.FromSeconds(1),
         Record = typeof(NoPermitsProblem),
@@ -18,7 +22,11 @@ internal static class SemaphoreProblems
     };
 
     internal static readonly ProblemKind InUse = new(
-        SemaphoreErrorCodes.InUse, 409, "Somebody uses it", "The semaphore 'licences' is in use; with force=true all leases on its permits end.")
+        SemaphoreErrorCodes.InUse,
+        409,
+        "Somebody uses it",
+        "The semaphore 'licences' is in use; with force=true all leases on its permits end."
+    )
     {
         RetryAfter = TimeSpan.FromSeconds(1),
     };
@@ -44,25 +52,34 @@ internal sealed class NoPermits : ProblemResult, IEndpointMetadataProvider
                 Available = refusal.State.Available,
                 Holders = [.. refusal.State.Holders.Select(holder => holder.ToReply())],
                 QueueLength = refusal.State.QueueLength,
-            }) => RetryAfter = refusal.RetryAfter;
+            }
+        ) => RetryAfter = refusal.RetryAfter;
 
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(SemaphoreProblems.NoPermits));
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(SemaphoreProblems.NoPermits));
 }
 
 /// <summary>404: nobody has set the semaphore, and nobody uses it.</summary>
 internal sealed class SemaphoreNotFound(string name)
-    : ProblemResult(ProblemKind.NotFound, $"There is no semaphore '{name}'; PUT makes one, and so does an acquisition that names a limit."), IEndpointMetadataProvider
+    : ProblemResult(ProblemKind.NotFound, $"There is no semaphore '{name}'; PUT makes one, and so does an acquisition that names a limit."),
+        IEndpointMetadataProvider
 {
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(ProblemKind.NotFound));
 }
 
 /// <summary>409: the semaphore cannot be removed while somebody uses it.</summary>
 internal sealed class SemaphoreInUse(string name)
-    : ProblemResult(SemaphoreProblems.InUse, $"The semaphore '{name}' is in use; with force=true all leases on its permits end."), IEndpointMetadataProvider
+    : ProblemResult(SemaphoreProblems.InUse, $"The semaphore '{name}' is in use; with force=true all leases on its permits end."),
+        IEndpointMetadataProvider
 {
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(SemaphoreProblems.InUse));
+    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
+        builder.Metadata.Add(new ProblemMetadata(SemaphoreProblems.InUse));
 }
 
 /// <summary>412: the semaphore is not set as the request's headers ask for.</summary>
 internal sealed class SemaphoreChanged(string name)
-    : ProblemResult(ProblemKind.PreconditionFailed, $"The semaphore '{name}' is not set as If-Match or If-None-Match asks; it stays as it is.");
+    : ProblemResult(
+        ProblemKind.PreconditionFailed,
+        $"The semaphore '{name}' is not set as If-Match or If-None-Match asks; it stays as it is."
+    );

@@ -8,49 +8,69 @@ namespace LockService.Api.Semaphores;
 /// <summary>Semaphores, from the terms of the recipes to those of the contract and back.</summary>
 internal static class SemaphoreTranslation
 {
-    internal static SemaphoreSettings ToRecipe(this SetSemaphoreRequest request) => new(request.Members?.Count ?? (int)request.Limit!.Value, request.Members);
+    internal static SemaphoreSettings ToRecipe(this SetSemaphoreRequest request) =>
+        new(request.Members?.Count ?? (int)request.Limit!.Value, request.Members);
 
-    internal static PermitOptions ToRecipe(this AcquirePermitsRequest request, string address, string? principal, KeyedRequest? key) => new()
-    {
-        Permits = (int)request.Permits,
-        Limit = (int?)request.Limit,
-        LeaseId = request.LeaseId,
-        Ttl = TimeSpan.FromMilliseconds(request.TtlMs),
-        Wait = TimeSpan.FromMilliseconds(request.WaitMs),
-        Priority = (int)request.Priority,
-        Owner = request.Owner ?? address,
-        Principal = principal,
-        Metadata = request.Metadata,
-        Key = key,
-    };
+    internal static PermitOptions ToRecipe(this AcquirePermitsRequest request, string address, string? principal, KeyedRequest? key) =>
+        new()
+        {
+            Permits = (int)request.Permits,
+            Limit = (int?)request.Limit,
+            LeaseId = request.LeaseId,
+            Ttl = TimeSpan.FromMilliseconds(request.TtlMs),
+            Wait = TimeSpan.FromMilliseconds(request.WaitMs),
+            Priority = (int)request.Priority,
+            Owner = request.Owner ?? address,
+            Principal = principal,
+            Metadata = request.Metadata,
+            Key = key,
+        };
 
-    internal static PermitLeaseReply ToReply(this PermitGrant grant) => new(
-        grant.Name,
-        grant.Permits,
-        grant.Members,
-        grant.LeaseId,
-        grant.FencingToken,
-        grant.Owner,
-        grant.Ttl.ToMilliseconds(),
-        grant.Waited.ToMilliseconds(),
-        grant.AcquiredAt,
-        grant.ExpiresAt);
+    internal static PermitLeaseReply ToReply(this PermitGrant grant) =>
+        new(
+            grant.Name,
+            grant.Permits,
+            grant.Members,
+            grant.LeaseId,
+            grant.FencingToken,
+            grant.Owner,
+            grant.Ttl.ToMilliseconds(),
+            grant.Waited.ToMilliseconds(),
+            grant.AcquiredAt,
+            grant.ExpiresAt
+        );
 
-    internal static SemaphoreReply ToReply(this SemaphoreState state) => new(
-        state.Name,
-        state.Limit,
-        state.Available,
-        state.Members,
-        [.. state.Holders.Select(ToReply)],
-        [.. state.Waiters.Select(waiter => new PermitWaiterReply(waiter.Position, waiter.Owner, waiter.Permits, waiter.Waiting.ToMilliseconds()))],
-        state.QueueLength);
+    internal static SemaphoreReply ToReply(this SemaphoreState state) =>
+        new(
+            state.Name,
+            state.Limit,
+            state.Available,
+            state.Members,
+            [.. state.Holders.Select(ToReply)],
+            [
+                .. state.Waiters.Select(waiter => new PermitWaiterReply(
+                    waiter.Position,
+                    waiter.Owner,
+                    waiter.Permits,
+                    waiter.Waiting.ToMilliseconds()
+                )),
+            ],
+            state.QueueLength
+        );
 
-    internal static PermitHolderReply ToReply(this PermitHolder holder) => new(
-        holder.Owner, holder.Permits, holder.Members, holder.FencingToken, holder.AcquiredAt, holder.Remaining.ToMilliseconds(), holder.Metadata);
+    internal static PermitHolderReply ToReply(this PermitHolder holder) =>
+        new(
+            holder.Owner,
+            holder.Permits,
+            holder.Members,
+            holder.FencingToken,
+            holder.AcquiredAt,
+            holder.Remaining.ToMilliseconds(),
+            holder.Metadata
+        );
 
-    internal static EventStream ToStream(this Subscription<SemaphoreEvent> events) => new(
-        events,
-        async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
+    internal static EventStream ToStream(this Subscription<SemaphoreEvent> events) =>
+        new(events, async (most, cancellation) => events.IsOver ? null : [.. (await events.ReadAsync(most, cancellation)).Select(ToSent)]);
 
     private static SentEvent ToSent(SemaphoreEvent one)
     {
@@ -58,7 +78,8 @@ internal static class SemaphoreTranslation
             ? JsonSerializer.SerializeToUtf8Bytes(state.ToReply(), ContractJson.Of<SemaphoreReply>())
             : JsonSerializer.SerializeToUtf8Bytes(
                 new SemaphoreEventReply(one.Name, one.Owner, one.Permits, one.Members, one.FencingToken, one.Remaining?.ToMilliseconds()),
-                ContractJson.Of<SemaphoreEventReply>());
+                ContractJson.Of<SemaphoreEventReply>()
+            );
         return new SentEvent(LockEventStream.NameOf(one.Type), one.Id, data);
     }
 }

@@ -20,7 +20,10 @@ internal readonly record struct HotQuery(HotMeasure By, int Limit) : IEndpointPa
     private const int MaxLimit = 100;
 
     /// <summary>The measures in the words of the contract.</summary>
-    internal static readonly IReadOnlyList<string> Measures = [.. Enum.GetNames<HotMeasure>().Select(measure => measure.ToLowerInvariant())];
+    internal static readonly IReadOnlyList<string> Measures =
+    [
+        .. Enum.GetNames<HotMeasure>().Select(measure => measure.ToLowerInvariant()),
+    ];
 
     public static ValueTask<HotQuery> BindAsync(HttpContext context)
     {
@@ -37,9 +40,20 @@ internal readonly record struct HotQuery(HotMeasure By, int Limit) : IEndpointPa
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
-        var by = new OpenApiSchema { Type = JsonSchemaType.String, Enum = [.. Measures.Select(measure => (JsonNode)measure)], Default = Measures[0] };
-        builder.Metadata.Add(new ParameterMetadata(
-            ParameterLocation.Query, ByParameter, "Those for which callers waited longest (`waits`), which were held longest (`holds`), or of which most leases were granted (`churn`).", by));
+        var by = new OpenApiSchema
+        {
+            Type = JsonSchemaType.String,
+            Enum = [.. Measures.Select(measure => (JsonNode)measure)],
+            Default = Measures[0],
+        };
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                ByParameter,
+                "Those for which callers waited longest (`waits`), which were held longest (`holds`), or of which most leases were granted (`churn`).",
+                by
+            )
+        );
         builder.Metadata.Add(QueryNumbers.Describe(LimitParameter, "The most items of the answer.", 1, MaxLimit, DefaultLimit));
     }
 }

@@ -10,9 +10,8 @@ internal sealed class NotReady : ProblemResult, IEndpointMetadataProvider
     internal NotReady(bool draining)
         : base(
             draining ? ProblemKind.Draining : ProblemKind.StoreUnavailable,
-            draining ? "This instance is shutting down." : "There is no live ZooKeeper session.")
-    {
-    }
+            draining ? "This instance is shutting down." : "There is no live ZooKeeper session."
+        ) { }
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder)
     {

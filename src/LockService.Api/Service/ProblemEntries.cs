@@ -14,7 +14,10 @@ internal static partial class ProblemEntries
     {
         using var page = new StreamReader(typeof(ProblemEntries).Assembly.GetManifestResourceStream("troubleshooting.md")!);
         string section = page.ReadToEnd().Split("\n## Problems by code\n")[1].Split("\n## ")[0];
-        return section.Split("\n### ").Skip(1).ToDictionary(entry => entry.Split('\n')[0], entry => $"{Link().Replace(entry.Trim(), "$1")}\n", StringComparer.Ordinal);
+        return section
+            .Split("\n### ")
+            .Skip(1)
+            .ToDictionary(entry => entry.Split('\n')[0], entry => $"{Link().Replace(entry.Trim(), "$1")}\n", StringComparer.Ordinal);
     }
 
     /// <summary>Leads from page to page, and nowhere from an answer of the service.</summary>

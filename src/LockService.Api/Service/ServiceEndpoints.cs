@@ -12,9 +12,16 @@ internal static class ServiceEndpoints
 {
     public static void MapService(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder service = routes.MapGroup("").WithTag("Service", "What the service tells of itself.").WithMetadata(ServiceExamples.All).WithPermission(RouteAccess.Service);
+        RouteGroupBuilder service = routes
+            .MapGroup("")
+            .WithTag("Service", "What the service tells of itself.")
+            .WithMetadata(ServiceExamples.All)
+            .WithPermission(RouteAccess.Service);
         RouteGroupBuilder probes = service.MapGroup("").WithPermission(RouteAccess.Service, area: PublicArea.Probes);
-        RouteGroupBuilder document = service.MapGroup("").ExcludeFromDescription().WithPermission(RouteAccess.Service, area: PublicArea.Document);
+        RouteGroupBuilder document = service
+            .MapGroup("")
+            .ExcludeFromDescription()
+            .WithPermission(RouteAccess.Service, area: PublicArea.Document);
         service.MapRead("/v1/status", GetStatus).WithName("getStatus");
         // Whoever may read something sees what they may read.
         service.MapGroup("").WithPermission(null).MapRead("/v1/hot", ListHot).WithName("listHotResources");
@@ -44,7 +51,9 @@ internal static class ServiceEndpoints
     private static Answer<HotReply> ListHot(HotQuery query, Coordination coordination, HttpContext context)
     {
         IReadOnlyList<HotResource> found = coordination.Hot.Find(query.By, query.Limit, AccessCheck.Readable(context, HotResource.Kinds));
-        return JsonAnswer.Ok(new HotReply(HotQuery.Measures[(int)query.By], (long)HotResources.Window.TotalMilliseconds, [.. found.Select(ToReply)]));
+        return JsonAnswer.Ok(
+            new HotReply(HotQuery.Measures[(int)query.By], (long)HotResources.Window.TotalMilliseconds, [.. found.Select(ToReply)])
+        );
     }
 
     private static Results<ContentHttpResult, NotFound> GetProblem(string code) =>

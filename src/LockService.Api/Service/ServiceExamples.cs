@@ -9,13 +9,11 @@ internal static class ServiceExamples
     {
         Replies = new Dictionary<string, string>
         {
-            ["getStatus"] =
-                """
+            ["getStatus"] = """
                 { "version": "0.1.0", "instanceId": "5f0c1a7e", "draining": false, "zooKeeper": { "state": "connected", "sessionId": "0x1000a2b3c4d0001",
                   "sessionTimeoutMs": 10000, "server": "127.0.0.1:2181", "ensemble": ["127.0.0.1:2181"] } }
                 """,
-            ["listHotResources"] =
-                """
+            ["listHotResources"] = """
                 { "by": "waits", "windowMs": 300000,
                   "items": [{ "kind": "locks", "name": "report", "grants": 15, "refusals": 2, "waits": 12, "waitedMs": 3400, "heldMs": 9000 }] }
                 """,

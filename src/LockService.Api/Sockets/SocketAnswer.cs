@@ -15,8 +15,14 @@ internal static class SocketAnswer
     /// <summary>Headers that every answer has, or that concern a connection of HTTP.</summary>
     private static readonly HashSet<string> s_left = new(StringComparer.OrdinalIgnoreCase)
     {
-        HeaderNames.CacheControl, HeaderNames.ContentLength, HeaderNames.ContentSecurityPolicy, HeaderNames.XContentTypeOptions, HeaderNames.Vary, "Cross-Origin-Resource-Policy",
-        "X-Accel-Buffering", "X-Request-Id",
+        HeaderNames.CacheControl,
+        HeaderNames.ContentLength,
+        HeaderNames.ContentSecurityPolicy,
+        HeaderNames.XContentTypeOptions,
+        HeaderNames.Vary,
+        "Cross-Origin-Resource-Policy",
+        "X-Accel-Buffering",
+        "X-Request-Id",
     };
 
     private static readonly JsonWriterOptions s_options = new() { Encoder = ContractJson.Options.Encoder, SkipValidation = true };
@@ -25,13 +31,21 @@ internal static class SocketAnswer
     private static Utf8JsonWriter? s_json;
 
     /// <summary>Writes one answer.</summary>
-    internal static void Write(IBufferWriter<byte> output, ReadOnlySpan<byte> id, int status, IHeaderDictionary headers, ReadOnlySpan<byte> body)
+    internal static void Write(
+        IBufferWriter<byte> output,
+        ReadOnlySpan<byte> id,
+        int status,
+        IHeaderDictionary headers,
+        ReadOnlySpan<byte> body
+    )
     {
         Utf8JsonWriter json = Begin(output, id);
         json.WriteNumber("status"u8, status);
         string type = headers.ContentType.ToString();
         // All JSON is the service's own, but for bodies of configuration: those are what somebody has put.
-        bool isJson = type.Contains("json", StringComparison.OrdinalIgnoreCase) && (!headers.ContainsKey(Configuration.BodyAnswer.VersionHeader) || AnyBody.IsJson(body.ToArray()));
+        bool isJson =
+            type.Contains("json", StringComparison.OrdinalIgnoreCase)
+            && (!headers.ContainsKey(Configuration.BodyAnswer.VersionHeader) || AnyBody.IsJson(body.ToArray()));
         WriteHeaders(json, headers, isJson);
         if (!body.IsEmpty && type != EventStream.ContentType)
         {
@@ -102,7 +116,14 @@ internal static class SocketAnswer
         bool any = false;
         foreach ((string name, StringValues value) in headers)
         {
-            if (s_left.Contains(name) || (isJson && name.Equals(HeaderNames.ContentType, StringComparison.OrdinalIgnoreCase) && !headers.ContainsKey(Configuration.BodyAnswer.VersionHeader)))
+            if (
+                s_left.Contains(name)
+                || (
+                    isJson
+                    && name.Equals(HeaderNames.ContentType, StringComparison.OrdinalIgnoreCase)
+                    && !headers.ContainsKey(Configuration.BodyAnswer.VersionHeader)
+                )
+            )
             {
                 continue;
             }

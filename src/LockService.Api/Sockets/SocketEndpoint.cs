@@ -31,11 +31,13 @@ internal static class SocketEndpoint
             return next;
         });
         app.UseRouting();
-        app.Use(next => context =>
-        {
-            NameInPath.Unescape(context);
-            return next(context);
-        });
+        app.Use(next =>
+            context =>
+            {
+                NameInPath.Unescape(context);
+                return next(context);
+            }
+        );
     }
 
     internal static void AddSockets(this WebApplicationBuilder builder) => builder.Services.AddSingleton<RequestPipeline>();
@@ -50,11 +52,18 @@ internal static class SocketEndpoint
     /// some that matter. Events come as one message each, with `event`. `{ "cancel": 1 }` cancels a request, closing the connection all of them.
     /// It is not in the document: no generated client could do anything with it.
     /// </summary>
-    private static async Task ServeAsync(HttpContext context, RequestPipeline pipeline, ApiOptions options, IHostApplicationLifetime lifetime)
+    private static async Task ServeAsync(
+        HttpContext context,
+        RequestPipeline pipeline,
+        ApiOptions options,
+        IHostApplicationLifetime lifetime
+    )
     {
         if (!context.WebSockets.IsWebSocketRequest || !context.WebSockets.WebSocketRequestedProtocols.Contains(Protocol))
         {
-            throw new ProblemException(new ProblemResult(ProblemKind.InvalidRequest, $"This takes WebSockets with the subprotocol '{Protocol}'."));
+            throw new ProblemException(
+                new ProblemResult(ProblemKind.InvalidRequest, $"This takes WebSockets with the subprotocol '{Protocol}'.")
+            );
         }
 
         using WebSocket socket = await AcceptAsync(context, options.MaxConnections);

@@ -8,8 +8,14 @@ namespace LockService.Api.Sockets;
 /// One request that came through a socket, in the place of the server's own: what serves it sees no difference. What it writes goes to the socket when it is
 /// complete; events go at once.
 /// </summary>
-internal sealed class SocketExchange : IHttpRequestFeature, IHttpResponseFeature, IHttpResponseBodyFeature, IHttpRequestLifetimeFeature,
-    IHttpRequestBodyDetectionFeature, IRequestBodyPipeFeature, IDisposable
+internal sealed class SocketExchange
+    : IHttpRequestFeature,
+        IHttpResponseFeature,
+        IHttpResponseBodyFeature,
+        IHttpRequestLifetimeFeature,
+        IHttpRequestBodyDetectionFeature,
+        IRequestBodyPipeFeature,
+        IDisposable
 {
     private readonly SocketRequest _request;
     private readonly SocketOutput _output;
@@ -40,7 +46,11 @@ internal sealed class SocketExchange : IHttpRequestFeature, IHttpResponseFeature
 
     string IHttpRequestFeature.Scheme { get; set; } = "http";
 
-    string IHttpRequestFeature.Method { get => _request.Method; set => _request.Method = value; }
+    string IHttpRequestFeature.Method
+    {
+        get => _request.Method;
+        set => _request.Method = value;
+    }
 
     string IHttpRequestFeature.PathBase { get; set; } = "";
 
@@ -48,24 +58,48 @@ internal sealed class SocketExchange : IHttpRequestFeature, IHttpResponseFeature
 
     string IHttpRequestFeature.QueryString { get; set; } = "";
 
-    string IHttpRequestFeature.RawTarget { get => _request.Target; set => _request.Target = value; }
+    string IHttpRequestFeature.RawTarget
+    {
+        get => _request.Target;
+        set => _request.Target = value;
+    }
 
-    IHeaderDictionary IHttpRequestFeature.Headers { get => _request.Headers; set => throw new NotSupportedException(); }
+    IHeaderDictionary IHttpRequestFeature.Headers
+    {
+        get => _request.Headers;
+        set => throw new NotSupportedException();
+    }
 
-    Stream IHttpRequestFeature.Body { get => Reader.AsStream(); set => throw new NotSupportedException(); }
+    Stream IHttpRequestFeature.Body
+    {
+        get => Reader.AsStream();
+        set => throw new NotSupportedException();
+    }
 
     bool IHttpRequestBodyDetectionFeature.CanHaveBody => _hasBody;
 
     /// <summary>The request's body. Only this has it from now on, and lets go what has been read: the request may last for hours.</summary>
     public PipeReader Reader => _reader ??= PipeReader.Create(new ReadOnlySequence<byte>(_request.TakeBody()));
 
-    int IHttpResponseFeature.StatusCode { get => _status; set => _status = value; }
+    int IHttpResponseFeature.StatusCode
+    {
+        get => _status;
+        set => _status = value;
+    }
 
     string? IHttpResponseFeature.ReasonPhrase { get; set; }
 
-    IHeaderDictionary IHttpResponseFeature.Headers { get => _answerHeaders; set => _answerHeaders = value; }
+    IHeaderDictionary IHttpResponseFeature.Headers
+    {
+        get => _answerHeaders;
+        set => _answerHeaders = value;
+    }
 
-    Stream IHttpResponseFeature.Body { get => Stream; set => throw new NotSupportedException(); }
+    Stream IHttpResponseFeature.Body
+    {
+        get => Stream;
+        set => throw new NotSupportedException();
+    }
 
     /// <summary>Whether the answer's head is settled.</summary>
     public bool HasStarted { get; private set; }
@@ -74,15 +108,17 @@ internal sealed class SocketExchange : IHttpRequestFeature, IHttpResponseFeature
 
     public PipeWriter Writer => _writer;
 
-    CancellationToken IHttpRequestLifetimeFeature.RequestAborted { get => _aborted.Token; set => throw new NotSupportedException(); }
+    CancellationToken IHttpRequestLifetimeFeature.RequestAborted
+    {
+        get => _aborted.Token;
+        set => throw new NotSupportedException();
+    }
 
     public void OnStarting(Func<object, Task> callback, object state) => _starting.Push((callback, state));
 
     public void OnCompleted(Func<object, Task> callback, object state) => _completed.Push((callback, state));
 
-    public void DisableBuffering()
-    {
-    }
+    public void DisableBuffering() { }
 
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
@@ -140,7 +176,11 @@ internal sealed class SocketExchange : IHttpRequestFeature, IHttpResponseFeature
             }
 
             forget();
-            _output.Add(static (output, exchange) => SocketAnswer.Write(output, exchange._request.Id.Span, exchange._status, exchange._answerHeaders, exchange.AnswerBody), this);
+            _output.Add(
+                static (output, exchange) =>
+                    SocketAnswer.Write(output, exchange._request.Id.Span, exchange._status, exchange._answerHeaders, exchange.AnswerBody),
+                this
+            );
         }
         finally
         {
@@ -187,13 +227,9 @@ internal sealed class SocketExchange : IHttpRequestFeature, IHttpResponseFeature
 
         public override void Advance(int bytes) => _body.Advance(bytes);
 
-        public override void CancelPendingFlush()
-        {
-        }
+        public override void CancelPendingFlush() { }
 
-        public override void Complete(Exception? exception = null)
-        {
-        }
+        public override void Complete(Exception? exception = null) { }
 
         public override async ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
         {

@@ -56,8 +56,16 @@ internal static class SocketMessage
     /// <summary>Headers that mean something for one request. All others are the connection's.</summary>
     private static readonly HashSet<string> s_headers = new(StringComparer.OrdinalIgnoreCase)
     {
-        HeaderNames.Accept, HeaderNames.ContentType, HeaderNames.IfMatch, HeaderNames.IfNoneMatch, HeaderNames.TraceParent, HeaderNames.TraceState,
-        IdempotencyKey.Header, "Last-Event-ID", WaitPreference.Header, "X-Request-Id",
+        HeaderNames.Accept,
+        HeaderNames.ContentType,
+        HeaderNames.IfMatch,
+        HeaderNames.IfNoneMatch,
+        HeaderNames.TraceParent,
+        HeaderNames.TraceState,
+        IdempotencyKey.Header,
+        "Last-Event-ID",
+        WaitPreference.Header,
+        "X-Request-Id",
     };
 
     /// <summary>Reads the requests of a message. They keep none of its bytes: one of them may last for hours, and the message may be long.</summary>

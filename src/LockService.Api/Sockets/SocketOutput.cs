@@ -80,7 +80,9 @@ internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider cl
     {
         lock (_gate)
         {
-            return _isOver || _ready.WrittenCount < LongBytes ? Task.CompletedTask : (_room ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            return _isOver || _ready.WrittenCount < LongBytes
+                ? Task.CompletedTask
+                : (_room ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
     }
 
@@ -108,10 +110,16 @@ internal sealed class SocketOutput(WebSocket socket, Action cut, TimeProvider cl
             using var limit = new CancellationTokenSource(s_readingTime, clock);
             try
             {
-                await socket.SendAsync(message, WebSocketMessageType.Text, WebSocketMessageFlags.EndOfMessage | WebSocketMessageFlags.DisableCompression, limit.Token);
+                await socket.SendAsync(
+                    message,
+                    WebSocketMessageType.Text,
+                    WebSocketMessageFlags.EndOfMessage | WebSocketMessageFlags.DisableCompression,
+                    limit.Token
+                );
                 HasSent();
             }
-            catch (Exception e) when (e is WebSocketException or OperationCanceledException or ObjectDisposedException or InvalidOperationException)
+            catch (Exception e)
+                when (e is WebSocketException or OperationCanceledException or ObjectDisposedException or InvalidOperationException)
             {
                 // The connection is over, and whoever reads from it ends the rest.
                 _ = EndAsync();

@@ -61,7 +61,13 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
             if (await Task.WhenAny(receiving, _idle.Task) == _idle.Task)
             {
                 await _output.EndAsync();
-                await socket.CloseOutputAsync(WebSocketCloseStatus.EndpointUnavailable, "The instance shuts down, or the permission has ended. Connect again.", opened.RequestAborted).WaitAsync(s_farewell, _clock);
+                await socket
+                    .CloseOutputAsync(
+                        WebSocketCloseStatus.EndpointUnavailable,
+                        "The instance shuts down, or the permission has ended. Connect again.",
+                        opened.RequestAborted
+                    )
+                    .WaitAsync(s_farewell, _clock);
             }
 
             await receiving.WaitAsync(_idle.Task.IsCompleted ? s_farewell : Timeout.InfiniteTimeSpan, _clock);
@@ -113,7 +119,10 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
         {
             while (true)
             {
-                ValueWebSocketReceiveResult received = await socket.ReceiveAsync(buffer.GetMemory(BufferBytes), longMessage?.Over ?? cancellation);
+                ValueWebSocketReceiveResult received = await socket.ReceiveAsync(
+                    buffer.GetMemory(BufferBytes),
+                    longMessage?.Over ?? cancellation
+                );
                 buffer.Advance(received.Count);
                 if (received.MessageType == WebSocketMessageType.Close)
                 {
@@ -123,7 +132,11 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
 
                 if (buffer.WrittenCount > MaxMessageBytes)
                 {
-                    await socket.CloseOutputAsync(WebSocketCloseStatus.MessageTooBig, $"A message has {MaxMessageBytes} bytes at most.", cancellation);
+                    await socket.CloseOutputAsync(
+                        WebSocketCloseStatus.MessageTooBig,
+                        $"A message has {MaxMessageBytes} bytes at most.",
+                        cancellation
+                    );
                     return;
                 }
 
@@ -245,7 +258,8 @@ internal sealed partial class SocketSession(HttpContext opened, WebSocket socket
         var headers = new HeaderDictionary { [HeaderNames.ContentType] = ProblemResult.ContentType };
         _output.Add(
             static (output, one) => SocketAnswer.Write(output, one.Id.Span, one.Problem.Kind.Status, one.Headers, one.Body),
-            (request.Id, Problem: problem, Headers: headers, Body: problem.ToJson(opened.TraceIdentifier)));
+            (request.Id, Problem: problem, Headers: headers, Body: problem.ToJson(opened.TraceIdentifier))
+        );
     }
 
     private void EndIfIdle()

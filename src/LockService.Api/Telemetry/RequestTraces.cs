@@ -33,7 +33,8 @@ internal sealed class RequestTraces(RequestDelegate next, IConfiguration configu
     {
         string? caller = context.Request.Headers.TraceParent;
         bool hasCaller = ActivityContext.TryParse(caller, context.Request.Headers.TraceState, isRemote: true, out ActivityContext parent);
-        bool isRecorded = hasCaller && _asksParent ? parent.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) : Random.Shared.NextDouble() < _share;
+        bool isRecorded =
+            hasCaller && _asksParent ? parent.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) : Random.Shared.NextDouble() < _share;
         return isRecorded ? RecordAsync(context, parent) : next(context);
     }
 
@@ -43,9 +44,14 @@ internal sealed class RequestTraces(RequestDelegate next, IConfiguration configu
         string? route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText;
         string method = context.Request.Method;
         using Activity? request = s_source.StartActivity(route is null ? method : $"{method} {route}", ActivityKind.Server, parent);
-        request?.SetTag("http.request.method", method).SetTag("http.route", route).SetTag("url.scheme", context.Request.Scheme)
-            .SetTag("url.path", route is null ? null : LoggedPath.Of(context)).SetTag("client.address", CallerAddress.Of(context))
-            .SetTag("server.address", context.Request.Host.Host).SetTag("server.port", context.Request.Host.Port);
+        request
+            ?.SetTag("http.request.method", method)
+            .SetTag("http.route", route)
+            .SetTag("url.scheme", context.Request.Scheme)
+            .SetTag("url.path", route is null ? null : LoggedPath.Of(context))
+            .SetTag("client.address", CallerAddress.Of(context))
+            .SetTag("server.address", context.Request.Host.Host)
+            .SetTag("server.port", context.Request.Host.Port);
         await next(context);
         int status = context.Response.StatusCode;
         request?.SetTag("http.response.status_code", status);

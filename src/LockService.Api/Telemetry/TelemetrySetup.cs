@@ -20,11 +20,21 @@ internal static class TelemetrySetup
 
     private static readonly string[] s_endpoints =
     [
-        "OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT", "OTEL_EXPORTER_OTLP_LOGS_ENDPOINT",
+        "OTEL_EXPORTER_OTLP_ENDPOINT",
+        "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT",
+        "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT",
+        "OTEL_EXPORTER_OTLP_LOGS_ENDPOINT",
     ];
 
     /// <summary>The recipes, the client of ZooKeeper, the server, and the runtime.</summary>
-    private static readonly string[] s_meters = ["LockService.Recipes", "LockService.ZooKeeper", RequestMetrics.MeterName, "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime"];
+    private static readonly string[] s_meters =
+    [
+        "LockService.Recipes",
+        "LockService.ZooKeeper",
+        RequestMetrics.MeterName,
+        "Microsoft.AspNetCore.Server.Kestrel",
+        "System.Runtime",
+    ];
 
     private static readonly string[] s_sources = [RequestTraces.Source, "LockService.Recipes", "LockService.ZooKeeper"];
 
@@ -35,9 +45,14 @@ internal static class TelemetrySetup
             return;
         }
 
-        OpenTelemetryBuilder telemetry = builder.Services.AddOpenTelemetry()
+        OpenTelemetryBuilder telemetry = builder
+            .Services.AddOpenTelemetry()
             // What the variables say counts more.
-            .ConfigureResource(resource => resource.AddService("lockservice", serviceVersion: typeof(TelemetrySetup).Assembly.GetName().Version!.ToString(3)).AddEnvironmentVariableDetector())
+            .ConfigureResource(resource =>
+                resource
+                    .AddService("lockservice", serviceVersion: typeof(TelemetrySetup).Assembly.GetName().Version!.ToString(3))
+                    .AddEnvironmentVariableDetector()
+            )
             .WithMetrics(metrics => metrics.AddMeter(s_meters).AddView(ViewOf).AddPrometheusExporter());
         if (Array.Exists(s_endpoints, name => !string.IsNullOrEmpty(builder.Configuration[name])))
         {
@@ -65,13 +80,15 @@ internal static class TelemetrySetup
         }
     }
 
-    private static bool IsDisabled(IConfiguration configuration) => string.Equals(configuration[Disabled], "true", StringComparison.OrdinalIgnoreCase);
+    private static bool IsDisabled(IConfiguration configuration) =>
+        string.Equals(configuration[Disabled], "true", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>What has a name that Prometheus takes.</summary>
-    private static MetricStreamConfiguration? ViewOf(Instrument instrument) => instrument.Name switch
-    {
-        // Prometheus keeps this ending for histograms.
-        var name when name.EndsWith(".count", StringComparison.Ordinal) => MetricStreamConfiguration.Drop,
-        _ => null,
-    };
+    private static MetricStreamConfiguration? ViewOf(Instrument instrument) =>
+        instrument.Name switch
+        {
+            // Prometheus keeps this ending for histograms.
+            var name when name.EndsWith(".count", StringComparison.Ordinal) => MetricStreamConfiguration.Drop,
+            _ => null,
+        };
 }

@@ -27,7 +27,10 @@ internal readonly record struct StateLock(string State, IReadOnlyDictionary<stri
     private const string OperationMember = "Operation";
     private const string Body = "body";
 
-    private static readonly ProblemResult s_tooLarge = new(ProblemKind.TooLarge, $"The body has more than {AcquireRequest.MaxMetadataBytes / 1024} KiB.");
+    private static readonly ProblemResult s_tooLarge = new(
+        ProblemKind.TooLarge,
+        $"The body has more than {AcquireRequest.MaxMetadataBytes / 1024} KiB."
+    );
 
     internal string? Id => Texts.GetValueOrDefault(IdMember);
 
@@ -54,20 +57,23 @@ internal readonly record struct StateLock(string State, IReadOnlyDictionary<stri
     }
 
     /// <summary>The lock in Terraform's words. Of one that Terraform did not take its owner is all that can identify it.</summary>
-    internal static StateLockedProblem Describe(LockHolder holder) => new()
-    {
-        Id = holder.Metadata.GetValueOrDefault(IdMember, holder.Owner),
-        Who = holder.Owner,
-        Operation = holder.Metadata.GetValueOrDefault(OperationMember),
-        Created = holder.AcquiredAt,
-    };
+    internal static StateLockedProblem Describe(LockHolder holder) =>
+        new()
+        {
+            Id = holder.Metadata.GetValueOrDefault(IdMember, holder.Owner),
+            Who = holder.Owner,
+            Operation = holder.Metadata.GetValueOrDefault(OperationMember),
+            Created = holder.AcquiredAt,
+        };
 
     private static IReadOnlyDictionary<string, string> Parse(byte[] body, RequestErrors errors)
     {
         try
         {
-            IReadOnlyDictionary<string, string> texts = JsonSerializer.Deserialize(body, ContractJson.Of<IReadOnlyDictionary<string, string>>())
-                ?? throw new JsonException();
+            IReadOnlyDictionary<string, string> texts = JsonSerializer.Deserialize(
+                body,
+                ContractJson.Of<IReadOnlyDictionary<string, string>>()
+            ) ?? throw new JsonException();
             errors.RequireMetadata(Body, texts, AcquireRequest.MaxMetadataBytes);
             errors.RequireText(IdMember, texts.GetValueOrDefault(IdMember) ?? "", AcquireRequest.MaxOwnerLength);
             if (texts.GetValueOrDefault(WhoMember) is { Length: > 0 } who)
@@ -101,9 +107,19 @@ internal readonly record struct LockIdInQuery(string? Id) : IEndpointParameterMe
         return errors.None ? new(new LockIdInQuery(id)) : throw new ProblemException(new InvalidRequest(errors));
     }
 
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(new ParameterMetadata(
-        ParameterLocation.Query,
-        StateLock.IdMember,
-        "The ID of a lock that Terraform has taken.",
-        new() { Type = JsonSchemaType.String, MinLength = 1, MaxLength = AcquireRequest.MaxOwnerLength, Pattern = LeaseIds.Pattern }));
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                StateLock.IdMember,
+                "The ID of a lock that Terraform has taken.",
+                new()
+                {
+                    Type = JsonSchemaType.String,
+                    MinLength = 1,
+                    MaxLength = AcquireRequest.MaxOwnerLength,
+                    Pattern = LeaseIds.Pattern,
+                }
+            )
+        );
 }

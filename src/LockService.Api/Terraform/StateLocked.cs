@@ -8,22 +8,27 @@ namespace LockService.Api.Terraform;
 
 /// <summary>423: somebody else has the lock. Terraform shows its ID.</summary>
 internal sealed class StateLocked(LockState state)
-    : ProblemResult(s_kind, Sentence(state), state.Holders is [var holder, ..] ? StateLock.Describe(holder) : new StateLockedProblem()), IEndpointMetadataProvider
+    : ProblemResult(s_kind, Sentence(state), state.Holders is [var holder, ..] ? StateLock.Describe(holder) : new StateLockedProblem()),
+        IEndpointMetadataProvider
 {
     private static readonly ProblemKind s_kind = new(
-        TerraformErrorCodes.StateLocked, 423, "The state is locked", "The lock 'terraform:shop' is held by 'ann@pc'.")
+        TerraformErrorCodes.StateLocked,
+        423,
+        "The state is locked",
+        "The lock 'terraform:shop' is held by 'ann@pc'."
+    )
     {
         RetryAfter = TimeSpan.FromSeconds(1),
         Record = typeof(StateLockedProblem),
-        ExampleMembers =
-            """
+        ExampleMembers = """
             { "ID": "518e0cf3-3bc1-764e-c5ce-06ba408291d0", "Who": "ann@pc", "Operation": "OperationTypeApply", "Created": "2026-01-31T09:15:00.000Z" }
             """,
     };
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) => builder.Metadata.Add(new ProblemMetadata(s_kind));
 
-    private static string Sentence(LockState state) => state.Holders is [var holder, ..]
-        ? $"The lock '{state.Name}' is held by '{holder.Owner}'."
-        : $"The lock '{state.Name}' is not free.";
+    private static string Sentence(LockState state) =>
+        state.Holders is [var holder, ..]
+            ? $"The lock '{state.Name}' is held by '{holder.Owner}'."
+            : $"The lock '{state.Name}' is not free.";
 }

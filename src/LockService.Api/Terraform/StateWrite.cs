@@ -25,7 +25,10 @@ internal sealed class StateWrite(string name, AnyBody body, Coordination coordin
     /// For a caller who has taken the lock. Terraform writes every 20 seconds while it works; one version is left of that, so that the earlier ones stay in the
     /// history.
     /// </summary>
-    internal async Task<Results<TaggedAnswer<ConfigReply>, StateLocked, LeaseLost>> UnderLockAsync(string id, CancellationToken cancellation)
+    internal async Task<Results<TaggedAnswer<ConfigReply>, StateLocked, LeaseLost>> UnderLockAsync(
+        string id,
+        CancellationToken cancellation
+    )
     {
         FoundLease? found = await coordination.Locks.FindLeaseAsync(name, StateLock.IdMember, id, cancellation);
         ReadableProof.Require(context, found?.Principal, "locks", name);
@@ -34,7 +37,12 @@ internal sealed class StateWrite(string name, AnyBody body, Coordination coordin
         NewConfig state = context.Principal is { } principal
             ? new(body.Bytes, body.ContentType, principal, $"lock {id} of {user}")
             : new(body.Bytes, body.ContentType, user, $"lock {id}");
-        return await RunAsync(found?.LeaseId ?? "", KeyOf(id), cancellation, new TransactionOperation.PutConfig(name, state with { ReplacesSameComment = true }));
+        return await RunAsync(
+            found?.LeaseId ?? "",
+            KeyOf(id),
+            cancellation,
+            new TransactionOperation.PutConfig(name, state with { ReplacesSameComment = true })
+        );
     }
 
     /// <summary>For a caller who has not: the write takes the lock, and gives it back in its transaction. So nobody else has it then.</summary>
@@ -42,7 +50,13 @@ internal sealed class StateWrite(string name, AnyBody body, Coordination coordin
     {
         string caller = CallerAddress.NameOf(context);
         TimeSpan ttl = body.Bytes.Length > Recipes.Configuration.MaxWholeBytes ? s_ttlInPieces : s_ttl;
-        var options = new AcquireOptions { Ttl = ttl, Wait = ttl + s_margin, Owner = caller, Principal = context.Principal };
+        var options = new AcquireOptions
+        {
+            Ttl = ttl,
+            Wait = ttl + s_margin,
+            Owner = caller,
+            Principal = context.Principal,
+        };
         AcquireResult taken = await coordination.Locks.AcquireAsync(name, options, cancellation);
         if (taken is AcquireResult.Held held)
         {
@@ -54,7 +68,12 @@ internal sealed class StateWrite(string name, AnyBody body, Coordination coordin
         try
         {
             Results<TaggedAnswer<ConfigReply>, StateLocked, LeaseLost> answer = await RunAsync(
-                leaseId, body.Key, cancellation, new TransactionOperation.PutConfig(name, state), new TransactionOperation.Release(leaseId));
+                leaseId,
+                body.Key,
+                cancellation,
+                new TransactionOperation.PutConfig(name, state),
+                new TransactionOperation.Release(leaseId)
+            );
             if (body.Key is { Replayed: true })
             {
                 // An earlier request has written the state, and given back its own lock.
@@ -71,11 +90,15 @@ internal sealed class StateWrite(string name, AnyBody body, Coordination coordin
     }
 
     private async Task<Results<TaggedAnswer<ConfigReply>, StateLocked, LeaseLost>> RunAsync(
-        string leaseId, KeyedRequest? key, CancellationToken cancellation, params TransactionOperation[] operations) =>
+        string leaseId,
+        KeyedRequest? key,
+        CancellationToken cancellation,
+        params TransactionOperation[] operations
+    ) =>
         await coordination.Transactions.RunAsync([new TransactionCondition.Lease(leaseId)], operations, [], key, cancellation)
             is TransactionAnswer.Done { Succeeded: true, Results: [{ Config: { } written }, ..] }
-                ? new TaggedAnswer<ConfigReply>(written.ToReply(), written.Tag)
-                : new LeaseLost();
+            ? new TaggedAnswer<ConfigReply>(written.ToReply(), written.Tag)
+            : new LeaseLost();
 
     /// <summary>
     /// Terraform repeats requests that get no answer. Under one lock it writes each state once, so that a copy that comes late must not replace what was

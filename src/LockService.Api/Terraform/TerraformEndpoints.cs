@@ -21,15 +21,31 @@ internal static class TerraformEndpoints
     private static readonly TimeSpan s_lockTtl = TimeSpan.FromMilliseconds(LeaseLimits.MaxTtlMs);
 
     /// <summary>For a copy of a request that is still being served. Terraform gives up at 409, and repeats its request at 503.</summary>
-    private static readonly ProblemKind s_stillServed = ProblemKind.IdempotencyInProgress with { Status = StatusCodes.Status503ServiceUnavailable };
+    private static readonly ProblemKind s_stillServed = ProblemKind.IdempotencyInProgress with
+    {
+        Status = StatusCodes.Status503ServiceUnavailable,
+    };
 
     public static void MapTerraform(this IEndpointRouteBuilder routes)
     {
-        RouteGroupBuilder states = routes.MapGroup("/terraform").WithTag("Terraform", "States of Terraform and OpenTofu, with locks.").WithMetadata(TerraformExamples.All, OtherKeyPlace.Password).WithStoreProblems()
+        RouteGroupBuilder states = routes
+            .MapGroup("/terraform")
+            .WithTag("Terraform", "States of Terraform and OpenTofu, with locks.")
+            .WithMetadata(TerraformExamples.All, OtherKeyPlace.Password)
+            .WithStoreProblems()
             .WithPermission("config", isNamedInPath: false);
         states.MapRead("/{name}", GetAsync).WithName("getTerraformState").WithProblems(ProblemKind.TooLarge);
-        states.MapPost("/{name}", PutAsync).WithName("putTerraformState").WithCommandProblems().WithProblems(ProblemKind.TooManyWaiters).TakingIdempotencyKeys(s_stillServed);
-        states.MapDelete("/{name}", RemoveAsync).WithName("removeTerraformState").WithProblems(ProblemKind.OutcomeUnknown).TakingIdempotencyKeys();
+        states
+            .MapPost("/{name}", PutAsync)
+            .WithName("putTerraformState")
+            .WithCommandProblems()
+            .WithProblems(ProblemKind.TooManyWaiters)
+            .TakingIdempotencyKeys(s_stillServed);
+        states
+            .MapDelete("/{name}", RemoveAsync)
+            .WithName("removeTerraformState")
+            .WithProblems(ProblemKind.OutcomeUnknown)
+            .TakingIdempotencyKeys();
 
         // The document cannot tell of these: OpenAPI 3.1 knows neither method.
         RouteGroupBuilder locks = states.MapGroup("").ExcludeFromDescription().WithPermission("locks", Verb.Use, isNamedInPath: false);
@@ -40,7 +56,11 @@ internal static class TerraformEndpoints
     /// <summary>Get a state of Terraform</summary>
     /// <remarks>The state `shop` is the configuration key `terraform:shop`: `/v1/config/terraform:shop/history` lists its earlier versions.</remarks>
     private static async Task<Results<BodyAnswer, ConfigNotFound>> GetAsync(
-        NameInPath path, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        NameInPath path,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         string name = NameOf(context, path.Name);
         ConfigValue? state = await coordination.Configuration.GetAsync(name, version: null, known: null, TimeSpan.Zero, cancellation);
@@ -53,7 +73,12 @@ internal static class TerraformEndpoints
     /// `UNLOCK` on the same path, of which this document cannot tell. The state `shop` has the lock `terraform:shop`: `/v1/locks/terraform:shop` shows who has it.
     /// </remarks>
     private static async Task<Results<TaggedAnswer<ConfigReply>, StateLocked, LeaseLost>> PutAsync(
-        AnyBody body, LockIdInQuery id, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        AnyBody body,
+        LockIdInQuery id,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         // A write takes the lock or relies on it, and its refusal tells who has it.
         string name = NameOf(context, body.Name, alsoUsed: "locks");
@@ -63,7 +88,12 @@ internal static class TerraformEndpoints
 
     /// <summary>Remove a state of Terraform</summary>
     /// <remarks>With its history, even if somebody has the lock. It is no error if there is none.</remarks>
-    private static async Task<Answer<ConfigRemovedReply>> RemoveAsync(NameInPath path, KeyInHeader key, Coordination coordination, HttpContext context)
+    private static async Task<Answer<ConfigRemovedReply>> RemoveAsync(
+        NameInPath path,
+        KeyInHeader key,
+        Coordination coordination,
+        HttpContext context
+    )
     {
         string name = NameOf(context, path.Name);
         await coordination.Configuration.RemoveAsync(name, StateCondition.None, key.Request);
@@ -71,11 +101,18 @@ internal static class TerraformEndpoints
     }
 
     private static async Task<Results<Ok, StateLocked, LeaseLost>> LockAsync(
-        StateLock wanted, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        StateLock wanted,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         string name = NameOf(context, wanted.State);
         // While ZooKeeper is away, the lock waits for it.
-        if (coordination.Status.Connected && await coordination.Locks.FindLeaseAsync(name, StateLock.IdMember, wanted.Id!, cancellation) is null)
+        if (
+            coordination.Status.Connected
+            && await coordination.Locks.FindLeaseAsync(name, StateLock.IdMember, wanted.Id!, cancellation) is null
+        )
         {
             // After the apply it would be too late to learn that there is no room for its state.
             await coordination.Configuration.RequireRoomAsync(name, cancellation);
@@ -83,7 +120,11 @@ internal static class TerraformEndpoints
 
         var options = new AcquireOptions
         {
-            Ttl = s_lockTtl, Owner = wanted.Who ?? CallerAddress.Of(context), Principal = context.Principal, Metadata = wanted.Texts, Key = wanted.Key,
+            Ttl = s_lockTtl,
+            Owner = wanted.Who ?? CallerAddress.Of(context),
+            Principal = context.Principal,
+            Metadata = wanted.Texts,
+            Key = wanted.Key,
         };
         return await coordination.Locks.AcquireAsync(name, options, cancellation) switch
         {
@@ -95,14 +136,21 @@ internal static class TerraformEndpoints
     }
 
     private static async Task<Results<Ok, StateLocked>> UnlockAsync(
-        StateLock given, Coordination coordination, HttpContext context, CancellationToken cancellation)
+        StateLock given,
+        Coordination coordination,
+        HttpContext context,
+        CancellationToken cancellation
+    )
     {
         string name = NameOf(context, given.State);
         if (given.Id is null)
         {
             // That is "force-unlock", which does not pass on the ID that it was told.
             AccessCheck.Require(context, Verb.Admin, "locks", name);
-            await coordination.Locks.ForceReleaseAsync(name, new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = "force-unlock" });
+            await coordination.Locks.ForceReleaseAsync(
+                name,
+                new ForceReleaseOptions { Caller = CallerAddress.NameOf(context), Reason = "force-unlock" }
+            );
             return TypedResults.Ok();
         }
 
@@ -123,5 +171,6 @@ internal static class TerraformEndpoints
         return present.Holders.Count == 0 ? TypedResults.Ok() : new StateLocked(present);
     }
 
-    private static string NameOf(HttpContext context, string state, string? alsoUsed = null) => ForeignName.Of(context, Word, NameInPath.Parameter, state, alsoUsed);
+    private static string NameOf(HttpContext context, string state, string? alsoUsed = null) =>
+        ForeignName.Of(context, Word, NameInPath.Parameter, state, alsoUsed);
 }

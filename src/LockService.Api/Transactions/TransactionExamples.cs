@@ -9,8 +9,7 @@ internal static class TransactionExamples
     {
         Requests = new Dictionary<string, string>
         {
-            ["runTransaction"] =
-                """
+            ["runTransaction"] = """
                 { "if": [{ "counter": "stock", "atLeast": 0 }],
                   "then": [{ "increment": { "counter": "stock", "by": -1 } }, { "enqueue": { "queue": "orders", "body": { "item": 7 } } }],
                   "else": [{ "setCounter": { "counter": "stock", "value": 10 } }, { "putConfig": { "key": "shop.open", "value": true } }, { "read": { "config": "shop.colour" } }] }
@@ -18,8 +17,7 @@ internal static class TransactionExamples
         },
         Replies = new Dictionary<string, string>
         {
-            ["runTransaction"] =
-                """
+            ["runTransaction"] = """
                 { "succeeded": true, "results": [{ "name": "stock", "value": 9, "previous": 10 }, { "messageId": "5c1e0f7a9b3d2846-5-0000000001" }] }
                 """,
         },

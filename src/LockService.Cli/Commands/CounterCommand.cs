@@ -16,34 +16,44 @@ internal static class CounterCommand
         var value = new Argument<long>("value") { Description = "The new value." };
 
         var add = new Command("add", "Add to a counter, and print its new value.") { name, by };
-        add.SetAction(async (parsed, cancellation) =>
-        {
-            await using LockServiceClient client = Shared.NewClient(parsed);
-            IncrementReply counter = await client.Counters.IncrementAsync(parsed.GetValue(name)!, new IncrementRequest { By = parsed.GetValue(by) }, cancellation);
-            Shared.Tell(parsed, counter, Text(counter.Value));
-            return 0;
-        });
-        var set = new Command("set", "Set a counter.") { name, value };
-        set.SetAction(async (parsed, cancellation) =>
-        {
-            await using LockServiceClient client = Shared.NewClient(parsed);
-            CounterReply counter = await client.Counters.SetAsync(parsed.GetValue(name)!, parsed.GetValue(value), cancellation);
-            Shared.Tell(parsed, counter, Text(counter.Value));
-            return 0;
-        });
-        var get = new Command("get", "Print a counter's value.") { name };
-        get.SetAction(async (parsed, cancellation) =>
-        {
-            await using LockServiceClient client = Shared.NewViewer(parsed);
-            if (await client.Counters.FindAsync(parsed.GetValue(name)!, cancellation) is { } counter)
+        add.SetAction(
+            async (parsed, cancellation) =>
             {
+                await using LockServiceClient client = Shared.NewClient(parsed);
+                IncrementReply counter = await client.Counters.IncrementAsync(
+                    parsed.GetValue(name)!,
+                    new IncrementRequest { By = parsed.GetValue(by) },
+                    cancellation
+                );
                 Shared.Tell(parsed, counter, Text(counter.Value));
                 return 0;
             }
+        );
+        var set = new Command("set", "Set a counter.") { name, value };
+        set.SetAction(
+            async (parsed, cancellation) =>
+            {
+                await using LockServiceClient client = Shared.NewClient(parsed);
+                CounterReply counter = await client.Counters.SetAsync(parsed.GetValue(name)!, parsed.GetValue(value), cancellation);
+                Shared.Tell(parsed, counter, Text(counter.Value));
+                return 0;
+            }
+        );
+        var get = new Command("get", "Print a counter's value.") { name };
+        get.SetAction(
+            async (parsed, cancellation) =>
+            {
+                await using LockServiceClient client = Shared.NewViewer(parsed);
+                if (await client.Counters.FindAsync(parsed.GetValue(name)!, cancellation) is { } counter)
+                {
+                    Shared.Tell(parsed, counter, Text(counter.Value));
+                    return 0;
+                }
 
-            ErrorOutput.Write("there is no such counter.");
-            return ExitCodes.NotFree;
-        });
+                ErrorOutput.Write("there is no such counter.");
+                return ExitCodes.NotFree;
+            }
+        );
         return new Command("counter", "Counters of 64 bits.") { add, set, get };
     }
 

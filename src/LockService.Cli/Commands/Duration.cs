@@ -18,23 +18,29 @@ internal readonly record struct Duration(TimeSpan Time, string Text)
     /// <param name="description">What it is for.</param>
     /// <param name="fallback">What holds without it.</param>
     /// <param name="isTtl">Whether it says how long a lease lasts, for which there are limits.</param>
-    internal static Option<Duration> NewOption(string name, string description, string fallback, bool isTtl = false) => new(name)
-    {
-        Description = description,
-        HelpName = "time",
-        DefaultValueFactory = _ => TryParse(fallback)!.Value,
-        CustomParser = result =>
+    internal static Option<Duration> NewOption(string name, string description, string fallback, bool isTtl = false) =>
+        new(name)
         {
-            string text = result.Tokens[0].Value;
-            if (TryParse(text) is { } time && (!isTtl || time.Time.TotalMilliseconds is >= LeaseLimits.MinTtlMs and <= LeaseLimits.MaxTtlMs))
+            Description = description,
+            HelpName = "time",
+            DefaultValueFactory = _ => TryParse(fallback)!.Value,
+            CustomParser = result =>
             {
-                return time;
-            }
+                string text = result.Tokens[0].Value;
+                if (
+                    TryParse(text) is { } time
+                    && (!isTtl || time.Time.TotalMilliseconds is >= LeaseLimits.MinTtlMs and <= LeaseLimits.MaxTtlMs)
+                )
+                {
+                    return time;
+                }
 
-            result.AddError($"{name} must be a time {(isTtl ? "from 500ms to 24h" : $"such as 500ms, 30s, 5m, 2h, 1d or {Forever}")}, but is '{text}'.");
-            return default;
-        },
-    };
+                result.AddError(
+                    $"{name} must be a time {(isTtl ? "from 500ms to 24h" : $"such as 500ms, 30s, 5m, 2h, 1d or {Forever}")}, but is '{text}'."
+                );
+                return default;
+            },
+        };
 
     private static Duration? TryParse(string text)
     {

@@ -6,7 +6,8 @@ namespace LockService.Cli.Commands;
 internal static class ForeignCommand
 {
     private const string Hold = "A lock is held while a command runs, and given back when that ends: lockctl run {0} -- ./job.sh";
-    private const string Release = "A lock is released when the command under it ends. To take it from whoever holds it: lockctl force-release {0}";
+    private const string Release =
+        "A lock is released when the command under it ends. To take it from whoever holds it: lockctl force-release {0}";
 
     private static readonly Dictionary<string, string> s_hints = new()
     {
@@ -25,7 +26,12 @@ internal static class ForeignCommand
     /// <summary>What to say of a command line that begins with a command that there is not; null if it begins otherwise.</summary>
     internal static string? HintFor(string[] arguments, RootCommand root)
     {
-        if (arguments is not [var first, .. var rest] || first.StartsWith('-') || first.StartsWith('[') || root.Subcommands.Any(command => command.Name == first))
+        if (
+            arguments is not [var first, .. var rest]
+            || first.StartsWith('-')
+            || first.StartsWith('[')
+            || root.Subcommands.Any(command => command.Name == first)
+        )
         {
             return null;
         }

@@ -25,7 +25,8 @@ internal static class HeldJob
         string name,
         Func<LockServiceClient, CancellationToken, Task<THandle?>> acquire,
         Func<LockServiceClient, CancellationToken, Task<IEnumerable<string>>> holders,
-        Func<THandle, (string, string)>? describe = null)
+        Func<THandle, (string, string)>? describe = null
+    )
         where THandle : LeaseHandle
     {
         using var signals = new Signals();
@@ -33,9 +34,11 @@ internal static class HeldJob
         try
         {
             Task<THandle?> acquiring = acquire(client, signals.Stop);
-            if (!await EndsWithinAsync(acquiring, s_shortWait)
+            if (
+                !await EndsWithinAsync(acquiring, s_shortWait)
                 && await Holders.FindAsync(token => holders(client, token)) is { Length: > 0 } whose
-                && !await EndsWithinAsync(acquiring, s_answerTime))
+                && !await EndsWithinAsync(acquiring, s_answerTime)
+            )
             {
                 ErrorOutput.Write($"waiting for {name}{whose}.");
             }
@@ -61,7 +64,13 @@ internal static class HeldJob
     /// <param name="held">The lease on it.</param>
     /// <param name="signals">Go on to the command.</param>
     /// <param name="variable">One more variable for it; null for none.</param>
-    internal static async Task<int> RunAsync(ParseResult parsed, string name, LeaseHandle held, Signals signals, (string Name, string Value)? variable = null)
+    internal static async Task<int> RunAsync(
+        ParseResult parsed,
+        string name,
+        LeaseHandle held,
+        Signals signals,
+        (string Name, string Value)? variable = null
+    )
     {
         var environment = new Dictionary<string, string>
         {
@@ -83,5 +92,6 @@ internal static class HeldJob
         return exitCode;
     }
 
-    private static async Task<bool> EndsWithinAsync(Task task, TimeSpan time) => await Task.WhenAny(task, Task.Delay(time, TimeProvider.System)) == task;
+    private static async Task<bool> EndsWithinAsync(Task task, TimeSpan time) =>
+        await Task.WhenAny(task, Task.Delay(time, TimeProvider.System)) == task;
 }

@@ -14,13 +14,19 @@ internal static class OwnerCommand
     {
         var owner = new Argument<string>("owner") { Description = "The name that somebody gave, or a part of it." };
         var command = new Command("owner", "Find all that somebody holds, leads or waits for.") { owner };
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using LockServiceClient client = Shared.NewViewer(parsed);
-            string text = parsed.GetValue(owner)!;
-            IAsyncEnumerable<Row> found = ReadAsync(client, cancellation).Where(one => one.Who.Contains(text, StringComparison.OrdinalIgnoreCase)).Select(RowOf);
-            return await Row.PrintAsync(found, ["kind", "name", "who", "does"], parsed.GetValue(Shared.Json)) > 0 ? 0 : ExitCodes.NotFree;
-        });
+        command.SetAction(
+            async (parsed, cancellation) =>
+            {
+                await using LockServiceClient client = Shared.NewViewer(parsed);
+                string text = parsed.GetValue(owner)!;
+                IAsyncEnumerable<Row> found = ReadAsync(client, cancellation)
+                    .Where(one => one.Who.Contains(text, StringComparison.OrdinalIgnoreCase))
+                    .Select(RowOf);
+                return await Row.PrintAsync(found, ["kind", "name", "who", "does"], parsed.GetValue(Shared.Json)) > 0
+                    ? 0
+                    : ExitCodes.NotFree;
+            }
+        );
         return command;
     }
 
@@ -79,7 +85,10 @@ internal static class OwnerCommand
     }
 
     private static Row RowOf(Part one) =>
-        new($$"""{"kind":"{{one.Kind}}","name":"{{one.Name}}","who":"{{JsonEncodedText.Encode(one.Who)}}","does":"{{one.Does}}"}""", [one.Kind, one.Name, one.Who, one.Does]);
+        new(
+            $$"""{"kind":"{{one.Kind}}","name":"{{one.Name}}","who":"{{JsonEncodedText.Encode(one.Who)}}","does":"{{one.Does}}"}""",
+            [one.Kind, one.Name, one.Who, one.Does]
+        );
 
     /// <summary>What somebody has to do with one resource.</summary>
     private readonly record struct Part(string Kind, string Name, string Who, string Does);

@@ -27,7 +27,16 @@ internal static class QueueCommand
         async Task DeliverAsync(LockServiceClient client, ParseResult parsed, CancellationToken stop)
         {
             var change = new ChangeMessageRequest { DelayMs = (long)parsed.GetValue(delay).Time.TotalMilliseconds };
-            if (await client.Queues.Messages.ChangeAsync(parsed.GetValue(s_queue)!, parsed.GetValue(s_message)!, change, parsed.GetValue(s_reason), stop) is { } message)
+            if (
+                await client.Queues.Messages.ChangeAsync(
+                    parsed.GetValue(s_queue)!,
+                    parsed.GetValue(s_message)!,
+                    change,
+                    parsed.GetValue(s_reason),
+                    stop
+                ) is
+                { } message
+            )
             {
                 Shared.Tell(parsed, message);
             }
@@ -35,27 +44,61 @@ internal static class QueueCommand
 
         return new Command("queue", "Pause a queue, and mend what is in it.")
         {
-            NewCommand("pause", "Hand out no more messages.", [], async (client, parsed, stop) => TellReady(parsed, await client.Queues.PauseAsync(parsed.GetValue(s_queue)!, parsed.GetValue(s_reason), stop), "ready until it is resumed")),
-            NewCommand("resume", "Hand out messages again.", [], async (client, parsed, stop) => TellReady(parsed, await client.Queues.ResumeAsync(parsed.GetValue(s_queue)!, parsed.GetValue(s_reason), stop), "ready")),
-            NewCommand("messages", "Look at messages, without taking them.", [state], async (client, parsed, stop) => await Row.PrintAsync(
-                client.Queues.Messages.ListAsync(parsed.GetValue(s_queue)!, parsed.GetValue(state)!, stop).Select(RowOf), s_columns, parsed.GetValue(Shared.Json))),
+            NewCommand("pause", "Hand out no more messages.", [], async (client, parsed, stop) =>
+                TellReady(
+                    parsed,
+                    await client.Queues.PauseAsync(parsed.GetValue(s_queue)!, parsed.GetValue(s_reason), stop),
+                    "ready until it is resumed"
+                )
+            ),
+            NewCommand("resume", "Hand out messages again.", [], async (client, parsed, stop) =>
+                TellReady(parsed, await client.Queues.ResumeAsync(parsed.GetValue(s_queue)!, parsed.GetValue(s_reason), stop), "ready")
+            ),
+            NewCommand("messages", "Look at messages, without taking them.", [state], async (client, parsed, stop) =>
+                await Row.PrintAsync(
+                    client.Queues.Messages.ListAsync(parsed.GetValue(s_queue)!, parsed.GetValue(state)!, stop).Select(RowOf),
+                    s_columns,
+                    parsed.GetValue(Shared.Json)
+                )
+            ),
             NewCommand("deliver", "Deliver a message now or later, also a dead letter.", [s_message, delay], DeliverAsync),
-            NewCommand("remove", "Remove a message.", [s_message, force], (client, parsed, stop) => client.Queues.Messages.RemoveAsync(
-                parsed.GetValue(s_queue)!, parsed.GetValue(s_message)!, parsed.GetValue(force), parsed.GetValue(s_reason), stop)),
+            NewCommand("remove", "Remove a message.", [s_message, force], (client, parsed, stop) =>
+                client.Queues.Messages.RemoveAsync(
+                    parsed.GetValue(s_queue)!,
+                    parsed.GetValue(s_message)!,
+                    parsed.GetValue(force),
+                    parsed.GetValue(s_reason),
+                    stop
+                )
+            ),
             NewCommand("redrive", "Put all dead letters back.", [], async (client, parsed, stop) =>
             {
-                long redriven = await client.Queues.Messages.RedriveAsync(parsed.GetValue(s_queue)!, reason: parsed.GetValue(s_reason), cancellation: stop);
+                long redriven = await client.Queues.Messages.RedriveAsync(
+                    parsed.GetValue(s_queue)!,
+                    reason: parsed.GetValue(s_reason),
+                    cancellation: stop
+                );
                 Shared.Tell(parsed, new RedriveReply(redriven), Count(redriven, "put back"));
             }),
             NewCommand("purge", "Remove all messages in a state.", [purged], async (client, parsed, stop) =>
             {
-                long gone = await client.Queues.Messages.PurgeAsync(parsed.GetValue(s_queue)!, parsed.GetValue(purged), parsed.GetValue(s_reason), stop);
+                long gone = await client.Queues.Messages.PurgeAsync(
+                    parsed.GetValue(s_queue)!,
+                    parsed.GetValue(purged),
+                    parsed.GetValue(s_reason),
+                    stop
+                );
                 Shared.Tell(parsed, new PurgeReply(gone), Count(gone, "removed"));
             }),
         };
     }
 
-    private static Command NewCommand(string name, string description, Symbol[] symbols, Func<LockServiceClient, ParseResult, CancellationToken, Task> run)
+    private static Command NewCommand(
+        string name,
+        string description,
+        Symbol[] symbols,
+        Func<LockServiceClient, ParseResult, CancellationToken, Task> run
+    )
     {
         var command = new Command(name, description) { s_queue };
         foreach (Symbol symbol in symbols)
@@ -71,24 +114,29 @@ internal static class QueueCommand
         }
 
         command.Add(s_reason);
-        command.SetAction(async (parsed, stop) =>
-        {
-            await using LockServiceClient client = Shared.NewClient(parsed);
-            await run(client, parsed, stop);
-            return 0;
-        });
+        command.SetAction(
+            async (parsed, stop) =>
+            {
+                await using LockServiceClient client = Shared.NewClient(parsed);
+                await run(client, parsed, stop);
+                return 0;
+            }
+        );
         return command;
     }
 
-    private static void TellReady(ParseResult parsed, QueueReply queue, string what) => Shared.Tell(parsed, queue, Count(queue.Ready, what));
+    private static void TellReady(ParseResult parsed, QueueReply queue, string what) =>
+        Shared.Tell(parsed, queue, Count(queue.Ready, what));
 
     private static string Count(long messages, string what) => string.Create(CultureInfo.InvariantCulture, $"{messages} {what}");
 
-    private static Row RowOf(QueueMessageReply one) => Row.Of(
-        one,
-        one.MessageId,
-        one.State,
-        one.DeliveryCount.ToString(CultureInfo.InvariantCulture),
-        one.Deliveries.LastOrDefault(delivery => delivery.Reason is not null)?.Reason ?? "",
-        Encoding.UTF8.GetString(one.Body.Utf8.Span));
+    private static Row RowOf(QueueMessageReply one) =>
+        Row.Of(
+            one,
+            one.MessageId,
+            one.State,
+            one.DeliveryCount.ToString(CultureInfo.InvariantCulture),
+            one.Deliveries.LastOrDefault(delivery => delivery.Reason is not null)?.Reason ?? "",
+            Encoding.UTF8.GetString(one.Body.Utf8.Span)
+        );
 }

@@ -9,7 +9,10 @@ internal static class ResourceArgument
 {
     internal static Argument<string> New()
     {
-        var argument = new Argument<string>("name") { Description = "A lock, or anything else with its kind, such as elections/scheduler." };
+        var argument = new Argument<string>("name")
+        {
+            Description = "A lock, or anything else with its kind, such as elections/scheduler.",
+        };
         argument.Validators.Add(result =>
         {
             if (ResourceKind.Parse(result.Tokens[0].Value) is null)

@@ -12,10 +12,20 @@ internal static class RunCommand
         var name = Shared.Name("lock");
         var shared = new Option<bool>("--shared") { Description = "Share the lock with others that do." };
         Option<Duration> period = Duration.NewOption("--once-per", "Run it once in this time, however many machines try: 1s to 31d.", "0");
-        var countFailures = new Option<bool>("--count-failures") { Description = "With --once-per: nobody runs it again in this time, also if it has failed." };
+        var countFailures = new Option<bool>("--count-failures")
+        {
+            Description = "With --once-per: nobody runs it again in this time, also if it has failed.",
+        };
         var command = new Command("run", "Run a command while a lock is held, and never when somebody else may hold it.")
         {
-            name, shared, period, countFailures, Shared.Ttl, Shared.Wait, Shared.Priority, Shared.Job,
+            name,
+            shared,
+            period,
+            countFailures,
+            Shared.Ttl,
+            Shared.Wait,
+            Shared.Priority,
+            Shared.Job,
         };
         command.Validators.Add(result =>
         {
@@ -32,24 +42,28 @@ internal static class RunCommand
                 }
             }
         });
-        command.SetAction((parsed, _) =>
-        {
-            var options = new LockOptions
+        command.SetAction(
+            (parsed, _) =>
             {
-                Ttl = parsed.GetValue(Shared.Ttl).Time,
-                Wait = parsed.GetValue(Shared.Wait).Time,
-                Priority = parsed.GetValue(Shared.Priority),
-                Mode = parsed.GetValue(shared) ? LockMode.Shared : LockMode.Exclusive,
-            };
-            string wanted = parsed.GetValue(name)!;
-            return parsed.GetValue(period).Time is var time && time > TimeSpan.Zero
-                ? new OncePerPeriod(wanted, time, options).RunAsync(parsed, parsed.GetValue(countFailures))
-                : HeldJob.RunAsync(
-                    parsed,
-                    wanted,
-                    (client, cancellation) => client.Locks.TryAcquireAsync(wanted, options, cancellation),
-                    async (client, cancellation) => (await client.Locks.GetAsync(wanted, cancellation)).Holders.Select(holder => holder.Owner));
-        });
+                var options = new LockOptions
+                {
+                    Ttl = parsed.GetValue(Shared.Ttl).Time,
+                    Wait = parsed.GetValue(Shared.Wait).Time,
+                    Priority = parsed.GetValue(Shared.Priority),
+                    Mode = parsed.GetValue(shared) ? LockMode.Shared : LockMode.Exclusive,
+                };
+                string wanted = parsed.GetValue(name)!;
+                return parsed.GetValue(period).Time is var time && time > TimeSpan.Zero
+                    ? new OncePerPeriod(wanted, time, options).RunAsync(parsed, parsed.GetValue(countFailures))
+                    : HeldJob.RunAsync(
+                        parsed,
+                        wanted,
+                        (client, cancellation) => client.Locks.TryAcquireAsync(wanted, options, cancellation),
+                        async (client, cancellation) =>
+                            (await client.Locks.GetAsync(wanted, cancellation)).Holders.Select(holder => holder.Owner)
+                    );
+            }
+        );
         return command;
     }
 }

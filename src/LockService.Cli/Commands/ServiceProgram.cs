@@ -16,7 +16,9 @@ internal static class ServiceProgram
     {
         if (Find() is not { } program)
         {
-            ErrorOutput.Write($"'{s_program}' is neither beside lockctl nor on the PATH. To get it, run the install script that lockctl came with: sh install.sh lockservice");
+            ErrorOutput.Write(
+                $"'{s_program}' is neither beside lockctl nor on the PATH. To get it, run the install script that lockctl came with: sh install.sh lockservice"
+            );
             return ExitCodes.NotFound;
         }
 
@@ -24,8 +26,10 @@ internal static class ServiceProgram
     }
 
     private static string? Find() =>
-        new[] { Path.GetDirectoryName(Environment.ProcessPath) }.Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries))
-            .Select(folder => Path.Join(folder, s_program)).FirstOrDefault(File.Exists);
+        new[] { Path.GetDirectoryName(Environment.ProcessPath) }
+            .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries))
+            .Select(folder => Path.Join(folder, s_program))
+            .FirstOrDefault(File.Exists);
 
     /// <summary>Windows has no way to become another program. Ctrl-C reaches the service, too, and this one waits for its end.</summary>
     private static async Task<int> RunAsync(string program, List<string> arguments)

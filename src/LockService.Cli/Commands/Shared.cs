@@ -9,18 +9,22 @@ namespace LockService.Cli.Commands;
 /// <summary>What several commands take.</summary>
 internal static class Shared
 {
-    internal static Option<Uri?> Url { get; } = new("--url")
-    {
-        Description = $"The service. Default: ${LockServiceOptions.UrlVariable}, or http://127.0.0.1:8080. The API key is in ${LockServiceOptions.KeyVariable}, or in the file ${LockServiceOptions.KeyFileVariable}.",
-        Recursive = true,
-        CustomParser = ParseUrl,
-    };
+    internal static Option<Uri?> Url { get; } =
+        new("--url")
+        {
+            Description =
+                $"The service. Default: ${LockServiceOptions.UrlVariable}, or http://127.0.0.1:8080. The API key is in ${LockServiceOptions.KeyVariable}, or in the file ${LockServiceOptions.KeyFileVariable}.",
+            Recursive = true,
+            CustomParser = ParseUrl,
+        };
 
     internal static Option<bool> Json { get; } = new("--json") { Description = "One JSON object a line, for programs.", Recursive = true };
 
-    internal static Option<Duration> Ttl { get; } = Duration.NewOption("--ttl", "How long others wait if this machine dies: 500ms to 24h.", "30s", isTtl: true);
+    internal static Option<Duration> Ttl { get; } =
+        Duration.NewOption("--ttl", "How long others wait if this machine dies: 500ms to 24h.", "30s", isTtl: true);
 
-    internal static Option<Duration> Wait { get; } = Duration.NewOption("--wait", "How long to wait in the queue, such as 10s; 0 to try once.", "forever");
+    internal static Option<Duration> Wait { get; } =
+        Duration.NewOption("--wait", "How long to wait in the queue, such as 10s; 0 to try once.", "forever");
 
     internal static Option<int> Priority { get; } = PriorityOption();
 
@@ -68,11 +72,20 @@ internal static class Shared
 
     private static Argument<string[]> JobArgument()
     {
-        Argument<string[]> argument = NoOption(new Argument<string[]>("command") { Description = "The command to run, after --. On Linux only.", Arity = ArgumentArity.OneOrMore });
+        Argument<string[]> argument = NoOption(
+            new Argument<string[]>("command")
+            {
+                Description = "The command to run, after --. On Linux only.",
+                Arity = ArgumentArity.OneOrMore,
+            }
+        );
         if (!OperatingSystem.IsLinux())
         {
-            argument.Validators.Add(result => result.AddError(
-                "lockctl runs commands on Linux only: here it cannot end all that a command has started before somebody else has the lock. Hold the lock in your program, with one of the clients."));
+            argument.Validators.Add(result =>
+                result.AddError(
+                    "lockctl runs commands on Linux only: here it cannot end all that a command has started before somebody else has the lock. Hold the lock in your program, with one of the clients."
+                )
+            );
         }
 
         return argument;

@@ -16,21 +16,27 @@ internal static class TopCommand
     {
         var prefix = new Option<string>("--prefix") { Description = "What the names begin with.", DefaultValueFactory = _ => "" };
         var command = new Command("top", "Show the held locks with the longest lines, live, until Ctrl-C; with --json once.") { prefix };
-        command.SetAction(async (parsed, _) =>
-        {
-            using var signals = new Signals();
-            await using LockServiceClient client = Shared.NewViewer(parsed);
-            try
+        command.SetAction(
+            async (parsed, _) =>
             {
-                await (parsed.GetValue(Shared.Json) ? PrintAsync(client, parsed.GetValue(prefix)!, signals.Stop) : ShowAsync(client, parsed.GetValue(prefix)!, signals.Stop));
-            }
-            catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
-            {
-                // This is how it ends, be it before there was anything to show.
-            }
+                using var signals = new Signals();
+                await using LockServiceClient client = Shared.NewViewer(parsed);
+                try
+                {
+                    await (
+                        parsed.GetValue(Shared.Json)
+                            ? PrintAsync(client, parsed.GetValue(prefix)!, signals.Stop)
+                            : ShowAsync(client, parsed.GetValue(prefix)!, signals.Stop)
+                    );
+                }
+                catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
+                {
+                    // This is how it ends, be it before there was anything to show.
+                }
 
-            return 0;
-        });
+                return 0;
+            }
+        );
         return command;
     }
 
@@ -51,23 +57,26 @@ internal static class TopCommand
             return;
         }
 
-        await AnsiConsole.Live(table).Overflow(VerticalOverflow.Crop).StartAsync(async live =>
-        {
-            while (true)
+        await AnsiConsole
+            .Live(table)
+            .Overflow(VerticalOverflow.Crop)
+            .StartAsync(async live =>
             {
-                await Task.Delay(s_interval, TimeProvider.System, stop);
-                try
+                while (true)
                 {
-                    table = await ReadAsync(client, prefix, stop);
-                }
-                catch (LockServiceException e) when (e.IsPassing)
-                {
-                    table.Caption(e.Problem.Detail);
-                }
+                    await Task.Delay(s_interval, TimeProvider.System, stop);
+                    try
+                    {
+                        table = await ReadAsync(client, prefix, stop);
+                    }
+                    catch (LockServiceException e) when (e.IsPassing)
+                    {
+                        table.Caption(e.Problem.Detail);
+                    }
 
-                live.UpdateTarget(table);
-            }
-        });
+                    live.UpdateTarget(table);
+                }
+            });
     }
 
     private static async Task<Table> ReadAsync(LockServiceClient client, string prefix, CancellationToken cancellation)
@@ -85,5 +94,9 @@ internal static class TopCommand
 
     /// <summary>The held locks, those with the longest lines first.</summary>
     private static async Task<Row[]> FindAsync(LockServiceClient client, string prefix, CancellationToken cancellation) =>
-        [.. (await ResourceKind.All[0].List(client, prefix, false, cancellation).ToListAsync(cancellation)).OrderByDescending(row => long.Parse(row.Cells[^1], CultureInfo.InvariantCulture))];
+        [
+            .. (await ResourceKind.All[0].List(client, prefix, false, cancellation).ToListAsync(cancellation)).OrderByDescending(row =>
+                long.Parse(row.Cells[^1], CultureInfo.InvariantCulture)
+            ),
+        ];
 }

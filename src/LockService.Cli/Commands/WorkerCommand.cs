@@ -12,16 +12,28 @@ internal static class WorkerCommand
     internal static Command New()
     {
         var name = Shared.Name("queue");
-        var concurrency = new Option<int>("--concurrency") { Description = "How many messages at once: 1 to 100.", DefaultValueFactory = _ => 1 };
-        var command = new Command("worker", "Run a command for each message of a queue. It reads the message's JSON as its input; exit code 0 acknowledges it.")
+        var concurrency = new Option<int>("--concurrency")
         {
-            name, concurrency, Shared.Ttl, Shared.Job,
+            Description = "How many messages at once: 1 to 100.",
+            DefaultValueFactory = _ => 1,
         };
-        command.SetAction((parsed, _) =>
+        var command = new Command(
+            "worker",
+            "Run a command for each message of a queue. It reads the message's JSON as its input; exit code 0 acknowledges it."
+        )
         {
-            var options = new WorkerOptions { Concurrency = parsed.GetValue(concurrency), Lease = parsed.GetValue(Shared.Ttl).Time };
-            return RunAsync(parsed, parsed.GetValue(name)!, options);
-        });
+            name,
+            concurrency,
+            Shared.Ttl,
+            Shared.Job,
+        };
+        command.SetAction(
+            (parsed, _) =>
+            {
+                var options = new WorkerOptions { Concurrency = parsed.GetValue(concurrency), Lease = parsed.GetValue(Shared.Ttl).Time };
+                return RunAsync(parsed, parsed.GetValue(name)!, options);
+            }
+        );
         return command;
     }
 
@@ -47,12 +59,15 @@ internal static class WorkerCommand
                 int exitCode = await job.RunAsync(signals: null);
                 if (exitCode != 0)
                 {
-                    ErrorOutput.Write($"message {message.MessageId}: exit code {exitCode} in delivery {message.DeliveryCount}. It comes back later.");
+                    ErrorOutput.Write(
+                        $"message {message.MessageId}: exit code {exitCode} in delivery {message.DeliveryCount}. It comes back later."
+                    );
                     throw new InvalidOperationException($"Exit code {exitCode}.");
                 }
             },
             options,
-            signals.Stop);
+            signals.Stop
+        );
         return signals.ExitCode;
     }
 }

@@ -39,7 +39,15 @@ internal static unsafe class Guardian
     internal static int Run(string[] command)
     {
         Posix.Ignore(
-            Posix.Hangup, Posix.Interrupt, Posix.Quit, Posix.Pipe, Posix.Terminate, Posix.TerminalStop, Posix.TerminalInput, Posix.TerminalOutput);
+            Posix.Hangup,
+            Posix.Interrupt,
+            Posix.Quit,
+            Posix.Pipe,
+            Posix.Terminate,
+            Posix.TerminalStop,
+            Posix.TerminalInput,
+            Posix.TerminalOutput
+        );
         Posix.ExpectChildren();
         Posix.Control(AdoptOrphans, 1);
         fixed (byte* name = "job-guardian\0"u8)
@@ -183,7 +191,10 @@ internal static unsafe class Guardian
         var parents = new Dictionary<int, int>();
         foreach (string directory in Directory.EnumerateDirectories("/proc"))
         {
-            if (int.TryParse(Path.GetFileName(directory), NumberStyles.None, CultureInfo.InvariantCulture, out int process) && ParentOf(process) is { } parent)
+            if (
+                int.TryParse(Path.GetFileName(directory), NumberStyles.None, CultureInfo.InvariantCulture, out int process)
+                && ParentOf(process) is { } parent
+            )
             {
                 parents[process] = parent;
             }

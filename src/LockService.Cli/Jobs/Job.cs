@@ -36,7 +36,8 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
             [Guardian.Name, Guardian.Command, .. command],
             OwnEnvironment.Concat(Environment.Select(one => $"{one.Key}={one.Value}")),
             ownGroup: true,
-            Input is null ? [(termRead, Guardian.TermDescriptor)] : [(termRead, Guardian.TermDescriptor), (inputRead, StandardInput)]);
+            Input is null ? [(termRead, Guardian.TermDescriptor)] : [(termRead, Guardian.TermDescriptor), (inputRead, StandardInput)]
+        );
         Posix.Close(termRead);
         if (inputWrite >= 0)
         {
@@ -56,7 +57,12 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
         }
 
         signals?.ForwardTo(guardian);
-        Task<int> ended = Task.Factory.StartNew(() => WaitFor(guardian), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task<int> ended = Task.Factory.StartNew(
+            () => WaitFor(guardian),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
         TimeSpan pause = ttl / 12 < s_longestPause ? ttl / 12 : s_longestPause;
         do
         {
@@ -66,8 +72,9 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
                 // The guardian has done it, unless it is frozen.
                 Posix.Signal(-guardian, Posix.Kill);
             }
-        }
-        while (await Task.WhenAny(ended, Task.Delay(pause, TimeProvider.System, lease.IsHeld ? lease.Lost : CancellationToken.None)) != ended);
+        } while (
+            await Task.WhenAny(ended, Task.Delay(pause, TimeProvider.System, lease.IsHeld ? lease.Lost : CancellationToken.None)) != ended
+        );
 
         signals?.ForwardTo(0);
         Posix.Close(termWrite);
@@ -88,8 +95,7 @@ internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan t
         do
         {
             Posix.Wait(guardian, out end);
-        }
-        while (end.IsStopped);
+        } while (end.IsStopped);
 
         Posix.Signal(-guardian, Posix.Kill);
         return end.ExitCode == ExitCodes.Signal + Posix.Kill && lease.Remaining <= ttl / 10 ? ExitCodes.Lost : end.ExitCode;

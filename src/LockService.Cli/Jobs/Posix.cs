@@ -37,7 +37,13 @@ internal static unsafe partial class Posix
     /// <param name="ownGroup">Whether it leads a new process group.</param>
     /// <param name="descriptors">Which descriptor it gets under which number, beside the first three.</param>
     /// <returns>Its process id, or the error, negative.</returns>
-    internal static int Spawn(string file, IReadOnlyList<string> command, IEnumerable<string> environment, bool ownGroup, params ReadOnlySpan<(int From, int To)> descriptors)
+    internal static int Spawn(
+        string file,
+        IReadOnlyList<string> command,
+        IEnumerable<string> environment,
+        bool ownGroup,
+        params ReadOnlySpan<(int From, int To)> descriptors
+    )
     {
         byte* actions = stackalloc byte[Opaque];
         byte* attributes = stackalloc byte[Opaque];
@@ -92,8 +98,7 @@ internal static unsafe partial class Posix
         do
         {
             child = WaitPid(process, out status, Untraced);
-        }
-        while (child < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        } while (child < 0 && Marshal.GetLastPInvokeError() == Interrupted);
 
         end = new ProcessEnd(status);
         return child;
@@ -160,7 +165,14 @@ internal static unsafe partial class Posix
     private static partial int WaitPid(int process, out int status, int options);
 
     [LibraryImport("libc", EntryPoint = "posix_spawnp", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int SpawnPath(out int process, string file, byte* actions, byte* attributes, byte** arguments, byte** environment);
+    private static partial int SpawnPath(
+        out int process,
+        string file,
+        byte* actions,
+        byte* attributes,
+        byte** arguments,
+        byte** environment
+    );
 
     [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial int Execute(string file, byte** arguments);

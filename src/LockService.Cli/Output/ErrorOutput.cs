@@ -13,7 +13,13 @@ internal sealed class ErrorOutput : ILogger<LockServiceClient>
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
     {
         string text = formatter(state, exception);
         if (IsEnabled(logLevel) && Interlocked.Exchange(ref _last, text) != text)

@@ -6,9 +6,11 @@ namespace LockService.Client.Adapters;
 /// <param name="acquire">Waits for so long and returns null if it was in vain.</param>
 internal readonly struct Attempt(Func<TimeSpan, CancellationToken, Task<LeaseHandle?>> acquire)
 {
-    internal IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellation) => Blocking(AcquireAsync(timeout, cancellation));
+    internal IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellation) =>
+        Blocking(AcquireAsync(timeout, cancellation));
 
-    internal IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellation) => Blocking(TryAcquireAsync(timeout, cancellation));
+    internal IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellation) =>
+        Blocking(TryAcquireAsync(timeout, cancellation));
 
     /// <exception cref="TimeoutException">It was not free in time.</exception>
     internal ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellation)
@@ -30,14 +32,19 @@ internal readonly struct Attempt(Func<TimeSpan, CancellationToken, Task<LeaseHan
     }
 
     private static async ValueTask<IDistributedSynchronizationHandle?> WrapAsync(
-        Func<TimeSpan, CancellationToken, Task<LeaseHandle?>> acquire, TimeSpan timeout, CancellationToken cancellation)
+        Func<TimeSpan, CancellationToken, Task<LeaseHandle?>> acquire,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
     {
         cancellation.ThrowIfCancellationRequested();
         return await acquire(timeout, cancellation).ConfigureAwait(false) is { } handle ? new ServiceHandle(handle) : null;
     }
 
-    private static async ValueTask<IDistributedSynchronizationHandle> RequireAsync(ValueTask<IDistributedSynchronizationHandle?> attempt, TimeSpan? timeout) =>
-        await attempt.ConfigureAwait(false) ?? throw new TimeoutException($"It was not free within {timeout}.");
+    private static async ValueTask<IDistributedSynchronizationHandle> RequireAsync(
+        ValueTask<IDistributedSynchronizationHandle?> attempt,
+        TimeSpan? timeout
+    ) => await attempt.ConfigureAwait(false) ?? throw new TimeoutException($"It was not free within {timeout}.");
 
     /// <summary>For callers that cannot await. Nothing that is awaited needs the caller's thread.</summary>
     private static T Blocking<T>(ValueTask<T> task) => task.AsTask().GetAwaiter().GetResult();

@@ -8,20 +8,27 @@ internal sealed class ServiceLock(Locks locks, string name, TimeSpan ttl) : IDis
 {
     public string Name { get; } = SafeName.Of(name);
 
-    private Attempt Exclusive => new(async (wait, cancellation) =>
-        await locks.TryAcquireAsync(Name, new LockOptions { Ttl = ttl, Wait = wait }, cancellation).ConfigureAwait(false));
+    private Attempt Exclusive =>
+        new(
+            async (wait, cancellation) =>
+                await locks.TryAcquireAsync(Name, new LockOptions { Ttl = ttl, Wait = wait }, cancellation).ConfigureAwait(false)
+        );
 
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         Exclusive.Acquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Exclusive.AcquireAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(
+        TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default
+    ) => Exclusive.AcquireAsync(timeout, cancellationToken);
 
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         Exclusive.TryAcquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Exclusive.TryAcquireAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
+        TimeSpan timeout = default,
+        CancellationToken cancellationToken = default
+    ) => Exclusive.TryAcquireAsync(timeout, cancellationToken);
 }
 
 /// <summary>A lock that readers share, as <c>DistributedLock</c> shows it.</summary>
@@ -32,29 +39,55 @@ internal sealed class ServiceReaderWriterLock(Locks locks, string name, TimeSpan
     public IDistributedSynchronizationHandle AcquireReadLock(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         In(LockMode.Shared).Acquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle> AcquireReadLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        In(LockMode.Shared).AcquireAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle> AcquireReadLockAsync(
+        TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default
+    ) => In(LockMode.Shared).AcquireAsync(timeout, cancellationToken);
 
     public IDistributedSynchronizationHandle AcquireWriteLock(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         In(LockMode.Exclusive).Acquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle> AcquireWriteLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        In(LockMode.Exclusive).AcquireAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle> AcquireWriteLockAsync(
+        TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default
+    ) => In(LockMode.Exclusive).AcquireAsync(timeout, cancellationToken);
 
-    public IDistributedSynchronizationHandle? TryAcquireReadLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        In(LockMode.Shared).TryAcquire(timeout, cancellationToken);
+    public IDistributedSynchronizationHandle? TryAcquireReadLock(
+        TimeSpan timeout = default,
+        CancellationToken cancellationToken = default
+    ) => In(LockMode.Shared).TryAcquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        In(LockMode.Shared).TryAcquireAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireReadLockAsync(
+        TimeSpan timeout = default,
+        CancellationToken cancellationToken = default
+    ) => In(LockMode.Shared).TryAcquireAsync(timeout, cancellationToken);
 
-    public IDistributedSynchronizationHandle? TryAcquireWriteLock(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        In(LockMode.Exclusive).TryAcquire(timeout, cancellationToken);
+    public IDistributedSynchronizationHandle? TryAcquireWriteLock(
+        TimeSpan timeout = default,
+        CancellationToken cancellationToken = default
+    ) => In(LockMode.Exclusive).TryAcquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireWriteLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        In(LockMode.Exclusive).TryAcquireAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireWriteLockAsync(
+        TimeSpan timeout = default,
+        CancellationToken cancellationToken = default
+    ) => In(LockMode.Exclusive).TryAcquireAsync(timeout, cancellationToken);
 
-    private Attempt In(LockMode mode) => new(async (wait, cancellation) =>
-        await locks.TryAcquireAsync(Name, new LockOptions { Ttl = ttl, Wait = wait, Mode = mode }, cancellation).ConfigureAwait(false));
+    private Attempt In(LockMode mode) =>
+        new(
+            async (wait, cancellation) =>
+                await locks
+                    .TryAcquireAsync(
+                        Name,
+                        new LockOptions
+                        {
+                            Ttl = ttl,
+                            Wait = wait,
+                            Mode = mode,
+                        },
+                        cancellation
+                    )
+                    .ConfigureAwait(false)
+        );
 }
 
 /// <summary>A semaphore as <c>DistributedLock</c> shows it: all its users give the same count.</summary>
@@ -62,21 +95,40 @@ internal sealed class ServiceSemaphore(Semaphores semaphores, string name, int m
 {
     public string Name { get; } = SafeName.Of(name);
 
-    public int MaxCount { get; } = maxCount > 0 ? maxCount : throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, "There must be one at least.");
+    public int MaxCount { get; } =
+        maxCount > 0 ? maxCount : throw new ArgumentOutOfRangeException(nameof(maxCount), maxCount, "There must be one at least.");
 
     /// <summary>The library's users may give more than the service can count, for no limit. So many never come.</summary>
-    private Attempt One => new(async (wait, cancellation) => await semaphores.TryAcquireAsync(
-        Name, new PermitOptions { Ttl = ttl, Wait = wait, Limit = (int)Math.Min(MaxCount, SetSemaphoreRequest.MaxLimit) }, cancellation).ConfigureAwait(false));
+    private Attempt One =>
+        new(
+            async (wait, cancellation) =>
+                await semaphores
+                    .TryAcquireAsync(
+                        Name,
+                        new PermitOptions
+                        {
+                            Ttl = ttl,
+                            Wait = wait,
+                            Limit = (int)Math.Min(MaxCount, SetSemaphoreRequest.MaxLimit),
+                        },
+                        cancellation
+                    )
+                    .ConfigureAwait(false)
+        );
 
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         One.Acquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        One.AcquireAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(
+        TimeSpan? timeout = null,
+        CancellationToken cancellationToken = default
+    ) => One.AcquireAsync(timeout, cancellationToken);
 
     public IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         One.TryAcquire(timeout, cancellationToken);
 
-    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        One.TryAcquireAsync(timeout, cancellationToken);
+    public ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
+        TimeSpan timeout = default,
+        CancellationToken cancellationToken = default
+    ) => One.TryAcquireAsync(timeout, cancellationToken);
 }

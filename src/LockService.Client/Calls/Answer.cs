@@ -43,7 +43,12 @@ internal sealed record Answer(long SentAt, Problem? Problem, byte[] Body, HttpRe
         }
         catch (JsonException e)
         {
-            throw new LockServiceException(ProblemOf((int)HttpStatusCode.OK, $"with what the service never says, so that somebody else must have answered. {e.Message}"));
+            throw new LockServiceException(
+                ProblemOf(
+                    (int)HttpStatusCode.OK,
+                    $"with what the service never says, so that somebody else must have answered. {e.Message}"
+                )
+            );
         }
     }
 
@@ -73,7 +78,10 @@ internal sealed record Answer(long SentAt, Problem? Problem, byte[] Body, HttpRe
     {
         byte[] body = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
         string? type = response.Content.Headers.ContentType?.ToString();
-        return new Answer(sentAt, response.IsSuccessStatusCode ? null : ProblemOf(response, body), body, response.Headers) { ContentType = type };
+        return new Answer(sentAt, response.IsSuccessStatusCode ? null : ProblemOf(response, body), body, response.Headers)
+        {
+            ContentType = type,
+        };
     }
 
     /// <summary>An answer that came through a socket: there is only the service's own JSON.</summary>
@@ -82,10 +90,16 @@ internal sealed record Answer(long SentAt, Problem? Problem, byte[] Body, HttpRe
     /// <summary>What stands between client and service answers in its own way, and says in a header only when to come again.</summary>
     private static Problem ProblemOf(HttpResponseMessage response, byte[] body)
     {
-        Problem problem = response.Content.Headers.ContentType?.MediaType == "application/problem+json"
-            ? Problems.Read(body)
-            : ProblemOf((int)response.StatusCode, response.ReasonPhrase);
-        return problem.RetryAfterMs is null && response.Headers.RetryAfter is { } after ? problem with { RetryAfterMs = MillisecondsOf(after, response.Headers.Date) } : problem;
+        Problem problem =
+            response.Content.Headers.ContentType?.MediaType == "application/problem+json"
+                ? Problems.Read(body)
+                : ProblemOf((int)response.StatusCode, response.ReasonPhrase);
+        return problem.RetryAfterMs is null && response.Headers.RetryAfter is { } after
+            ? problem with
+            {
+                RetryAfterMs = MillisecondsOf(after, response.Headers.Date),
+            }
+            : problem;
     }
 
     /// <summary>A date is compared with the clock of whoever sent it, where it tells its time.</summary>
@@ -101,5 +115,10 @@ internal sealed record Answer(long SentAt, Problem? Problem, byte[] Body, HttpRe
         : ProblemOf(answer.Status, reason: null);
 
     private static Problem ProblemOf(int status, string? reason) =>
-        new() { Status = status, Code = $"http-{status}", Detail = $"The answer was {status} {reason}".TrimEnd() + "." };
+        new()
+        {
+            Status = status,
+            Code = $"http-{status}",
+            Detail = $"The answer was {status} {reason}".TrimEnd() + ".",
+        };
 }

@@ -31,13 +31,23 @@ internal sealed record Call(HttpMethod Method, string Path)
 
     /// <summary>A command, under a new key.</summary>
     internal static Call Post<T>(string path, T body, TimeSpan wait = default) =>
-        Change(HttpMethod.Post, path) with { Body = JsonSerializer.SerializeToUtf8Bytes(body, ContractJson.Of<T>()), Wait = wait };
+        Change(HttpMethod.Post, path) with
+        {
+            Body = JsonSerializer.SerializeToUtf8Bytes(body, ContractJson.Of<T>()),
+            Wait = wait,
+        };
 
     /// <summary>
     /// The same request with less time to wait. The body stays as it is, since the key stands for it; <c>Prefer</c> shortens what it says.
     /// </summary>
     internal Call WaitingFor(TimeSpan left) =>
-        left == Wait ? this : this with { Wait = left, Header = ("Prefer", FormattableString.Invariant($"wait={Math.Ceiling(left.TotalSeconds)}")) };
+        left == Wait
+            ? this
+            : this with
+            {
+                Wait = left,
+                Header = ("Prefer", FormattableString.Invariant($"wait={Math.Ceiling(left.TotalSeconds)}")),
+            };
 
     internal HttpRequestMessage ToRequest(Uri instance)
     {
@@ -76,7 +86,9 @@ internal static class ResourcePath
     /// <summary>The path of a resource.</summary>
     /// <exception cref="ArgumentException">No resource can have that name.</exception>
     internal static string Of(string kind, string name) =>
-        ResourceNames.IsValid(name) ? $"/v1/{kind}/{Uri.EscapeDataString(name)}" : throw new ArgumentException($"The name '{name}' {ResourceNames.Rule}", nameof(name));
+        ResourceNames.IsValid(name)
+            ? $"/v1/{kind}/{Uri.EscapeDataString(name)}"
+            : throw new ArgumentException($"The name '{name}' {ResourceNames.Rule}", nameof(name));
 
     /// <summary>Adds a query.</summary>
     /// <param name="path">The path.</param>

@@ -13,7 +13,9 @@ internal sealed class EventStream(ServiceCaller calls, TimeProvider clock)
     /// <summary>Ends only with an exception.</summary>
     /// <exception cref="LockServiceException">The service refuses it.</exception>
     internal async IAsyncEnumerable<ServiceEvent<TState, TChange>> FollowAsync<TState, TChange>(
-        string path, [EnumeratorCancellation] CancellationToken cancellation)
+        string path,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
         where TState : class
         where TChange : class
     {

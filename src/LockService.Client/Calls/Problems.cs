@@ -24,6 +24,8 @@ internal static class Problems
     internal static Problem Read(ReadOnlySpan<byte> body)
     {
         Problem problem = JsonSerializer.Deserialize(body, ContractJson.Of<Problem>())!;
-        return s_kinds.TryGetValue(problem.Code, out Type? kind) ? (Problem)JsonSerializer.Deserialize(body, ContractJson.Options.GetTypeInfo(kind))! : problem;
+        return s_kinds.TryGetValue(problem.Code, out Type? kind)
+            ? (Problem)JsonSerializer.Deserialize(body, ContractJson.Options.GetTypeInfo(kind))!
+            : problem;
     }
 }

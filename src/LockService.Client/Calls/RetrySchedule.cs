@@ -33,7 +33,10 @@ internal sealed class RetrySchedule(TimeProvider clock, long sentAt, TimeSpan wa
 
         // Whoever was told the same at the same moment must not come back at the same moment.
         double chance = Random.Shared.NextDouble();
-        TimeSpan pause = vain.Problem!.RetryAfterMs is { } told && !isOtherLeft ? TimeSpan.FromMilliseconds(told) * (1 + (chance / 4)) : _pause * ((1 + chance) / 2);
+        TimeSpan pause =
+            vain.Problem!.RetryAfterMs is { } told && !isOtherLeft
+                ? TimeSpan.FromMilliseconds(told) * (1 + (chance / 4))
+                : _pause * ((1 + chance) / 2);
         _pause = 2 * _pause < s_longestPause ? 2 * _pause : s_longestPause;
         return pause < Left ? pause : null;
     }

@@ -64,7 +64,8 @@ internal sealed partial class ServiceCaller : IDisposable
 
     /// <summary>Sends a request once, on a connection that it has for itself. So renewals never wait behind other requests.</summary>
     /// <exception cref="OperationCanceledException">The caller gave up. Whether there was an effect is not known.</exception>
-    internal Task<Answer> SendOnceAsync(Call call, CancellationToken cancellation) => SendOnceAsync(call, socket: null, s_answerTime, cancellation);
+    internal Task<Answer> SendOnceAsync(Call call, CancellationToken cancellation) =>
+        SendOnceAsync(call, socket: null, s_answerTime, cancellation);
 
     /// <summary>Has the next requests go to another instance, if there is one.</summary>
     internal void TryNextInstance() => _instances.Leave(_instances.Current);
@@ -105,7 +106,9 @@ internal sealed partial class ServiceCaller : IDisposable
 
         try
         {
-            HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
+            HttpResponseMessage response = await _http
+                .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation)
+                .ConfigureAwait(false);
             if (response.IsSuccessStatusCode)
             {
                 _isInTrouble = false;
@@ -115,7 +118,9 @@ internal sealed partial class ServiceCaller : IDisposable
             using (response)
             {
                 Answer answer = await Answer.ReadAsync(response, 0, cancellation).ConfigureAwait(false);
-                return answer.IsPassing ? await LaterAsync(answer.Problem!).ConfigureAwait(false) : throw new LockServiceException(answer.Problem!);
+                return answer.IsPassing
+                    ? await LaterAsync(answer.Problem!).ConfigureAwait(false)
+                    : throw new LockServiceException(answer.Problem!);
             }
         }
         catch (Exception e) when (IsSilence(e) && !cancellation.IsCancellationRequested)
@@ -133,7 +138,12 @@ internal sealed partial class ServiceCaller : IDisposable
     }
 
     /// <summary>A list that is read to its end, page by page.</summary>
-    internal ResourceList<TItem> ListAsync<TPage, TItem>(string path, string? prefix, Func<TPage, ListPage<TItem>> split, CancellationToken cancellation)
+    internal ResourceList<TItem> ListAsync<TPage, TItem>(
+        string path,
+        string? prefix,
+        Func<TPage, ListPage<TItem>> split,
+        CancellationToken cancellation
+    )
         where TItem : class => new(delimiter => ReadPagesAsync(path, prefix, delimiter, split, cancellation));
 
     public void Dispose()
@@ -143,11 +153,17 @@ internal sealed partial class ServiceCaller : IDisposable
     }
 
     /// <summary>Whether there was no answer. A connection that is reset as soon as it is made fails with the socket's own exception.</summary>
-    internal static bool IsSilence(Exception e) => e is HttpRequestException or IOException or SocketException or OperationCanceledException;
+    internal static bool IsSilence(Exception e) =>
+        e is HttpRequestException or IOException or SocketException or OperationCanceledException;
 
     /// <summary>Each page is a round trip, and as long as may be, unless the path has a query of its own.</summary>
     private async IAsyncEnumerable<ListPage<TItem>> ReadPagesAsync<TPage, TItem>(
-        string path, string? prefix, string? delimiter, Func<TPage, ListPage<TItem>> split, [EnumeratorCancellation] CancellationToken cancellation)
+        string path,
+        string? prefix,
+        string? delimiter,
+        Func<TPage, ListPage<TItem>> split,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         string? limit = path.Contains('?', StringComparison.Ordinal) ? null : "1000";
         string? next = null;
@@ -157,15 +173,18 @@ internal sealed partial class ServiceCaller : IDisposable
             ListPage<TItem> page = split((await SendAsync(Call.Get(address), cancellation).ConfigureAwait(false)).Read<TPage>());
             next = page.Next;
             yield return page;
-        }
-        while (next is not null);
+        } while (next is not null);
     }
 
     private async Task<Answer> RepeatAsync(Call call, Answer answer, CancellationToken cancellation)
     {
         var schedule = new RetrySchedule(_clock, answer.SentAt, call.Wait, _retryTimeout);
         bool mayBeDone = answer.MayBeDone;
-        for (int tries = 1; answer.IsPassing && schedule.PauseAfter(answer, answer.IsInstanceAway && tries % _instances.Count != 0) is { } pause; tries++)
+        for (
+            int tries = 1;
+            answer.IsPassing && schedule.PauseAfter(answer, answer.IsInstanceAway && tries % _instances.Count != 0) is { } pause;
+            tries++
+        )
         {
             TellOnce(answer.Problem!, $"for {_retryTimeout.TotalSeconds:0} s");
             await Task.Delay(pause, _clock, cancellation).ConfigureAwait(false);
@@ -183,7 +202,8 @@ internal sealed partial class ServiceCaller : IDisposable
         {
             ServiceSocket? socket = _shared?.Find(underWay);
             TimeSpan answerTime = retryTimeout < s_answerTime ? retryTimeout : s_answerTime;
-            return await SendOnceAsync(call, socket is not null && SocketMessage.Takes(call) ? socket : null, answerTime, cancellation).ConfigureAwait(false);
+            return await SendOnceAsync(call, socket is not null && SocketMessage.Takes(call) ? socket : null, answerTime, cancellation)
+                .ConfigureAwait(false);
         }
         finally
         {
@@ -211,7 +231,9 @@ internal sealed partial class ServiceCaller : IDisposable
             else
             {
                 using HttpRequestMessage request = call.ToRequest(instance);
-                using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token).ConfigureAwait(false);
+                using HttpResponseMessage response = await _http
+                    .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token)
+                    .ConfigureAwait(false);
                 if (TransferTime(response.Content.Headers.ContentLength) is { Ticks: > 0 } longer)
                 {
                     limit.CancelAfter(answerTime + longer);
@@ -222,7 +244,17 @@ internal sealed partial class ServiceCaller : IDisposable
         }
         catch (Exception e) when (IsSilence(e) && !cancellation.IsCancellationRequested)
         {
-            bool wasSent = e is not (SocketException or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError });
+            bool wasSent =
+                e
+                is not (
+                    SocketException
+                    or HttpRequestException
+                    {
+                        HttpRequestError: HttpRequestError.ConnectionError
+                            or HttpRequestError.NameResolutionError
+                            or HttpRequestError.SecureConnectionError
+                    }
+                );
             answer = new Answer(sentAt, Unreachable(instance, e), []) { WasCut = wasSent };
         }
 
@@ -249,13 +281,16 @@ internal sealed partial class ServiceCaller : IDisposable
     }
 
     /// <summary>The last try does not tell what became of earlier ones.</summary>
-    private static Problem OutcomeUnknown(Problem last) => last.Code == ErrorCodes.OutcomeUnknown ? last : new Problem
-    {
-        Status = (int)HttpStatusCode.GatewayTimeout,
-        Code = ErrorCodes.OutcomeUnknown,
-        Detail = $"{last.Detail} Nobody knows whether an earlier try was carried out.",
-        RetryAfterMs = last.RetryAfterMs,
-    };
+    private static Problem OutcomeUnknown(Problem last) =>
+        last.Code == ErrorCodes.OutcomeUnknown
+            ? last
+            : new Problem
+            {
+                Status = (int)HttpStatusCode.GatewayTimeout,
+                Code = ErrorCodes.OutcomeUnknown,
+                Detail = $"{last.Detail} Nobody knows whether an earlier try was carried out.",
+                RetryAfterMs = last.RetryAfterMs,
+            };
 
     private static Problem Unreachable(Uri instance, Exception failure)
     {
@@ -267,32 +302,33 @@ internal sealed partial class ServiceCaller : IDisposable
     /// Answers may be held back for minutes. So the connections say now and then that they are there: what lies between keeps them, and a peer that has gone is
     /// noticed.
     /// </summary>
-    internal static SocketsHttpHandler NewHandler() => new()
-    {
-        ConnectTimeout = s_answerTime,
-        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-        UseCookies = false,
-        AllowAutoRedirect = false,
-        ConnectCallback = static async (context, cancellation) =>
+    internal static SocketsHttpHandler NewHandler() =>
+        new()
         {
-            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            try
+            ConnectTimeout = s_answerTime,
+            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+            UseCookies = false,
+            AllowAutoRedirect = false,
+            ConnectCallback = static async (context, cancellation) =>
             {
-                // First: .NET 8 on Unix does not connect to a name with a socket that has these options.
-                await socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
-                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 15);
-                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
-                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
-                return new NetworkStream(socket, ownsSocket: true);
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
-        },
-    };
+                var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+                try
+                {
+                    // First: .NET 8 on Unix does not connect to a name with a socket that has these options.
+                    await socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
+                    socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+                    socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 15);
+                    socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
+                    socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
+                    return new NetworkStream(socket, ownsSocket: true);
+                }
+                catch
+                {
+                    socket.Dispose();
+                    throw;
+                }
+            },
+        };
 
     private static partial class Log
     {

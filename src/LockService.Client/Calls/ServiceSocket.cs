@@ -47,7 +47,8 @@ internal sealed class ServiceSocket : IDisposable
     private int _count;
     private long _last;
 
-    private ServiceSocket(ClientWebSocket socket, Uri instance, TimeProvider clock) => (_socket, Instance, _clock) = (socket, instance, clock);
+    private ServiceSocket(ClientWebSocket socket, Uri instance, TimeProvider clock) =>
+        (_socket, Instance, _clock) = (socket, instance, clock);
 
     /// <summary>Who answers.</summary>
     internal Uri Instance { get; }
@@ -98,7 +99,11 @@ internal sealed class ServiceSocket : IDisposable
     /// <exception cref="OperationCanceledException">It is cancelled.</exception>
     internal async Task<SocketAnswer> AskAsync(Call call, CancellationToken cancellation)
     {
-        var question = new Question(Interlocked.Increment(ref _last), call, Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity ? activity.Id : null);
+        var question = new Question(
+            Interlocked.Increment(ref _last),
+            call,
+            Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity ? activity.Id : null
+        );
         Interlocked.Increment(ref _count);
         _open[question.Id] = question;
         if (!_toSend.Writer.TryWrite(question))
@@ -146,7 +151,8 @@ internal sealed class ServiceSocket : IDisposable
         _socket.Dispose();
         foreach (long id in _open.Keys)
         {
-            Forget(id)?.Answer.TrySetException(new IOException("The connection ended before the answer.", first.Exception?.GetBaseException()));
+            Forget(id)
+                ?.Answer.TrySetException(new IOException("The connection ended before the answer.", first.Exception?.GetBaseException()));
         }
     }
 
@@ -194,7 +200,9 @@ internal sealed class ServiceSocket : IDisposable
         var message = new ArrayBufferWriter<byte>(BufferBytes);
         while (true)
         {
-            ValueWebSocketReceiveResult received = await _socket.ReceiveAsync(message.GetMemory(BufferBytes), _end.Token).ConfigureAwait(false);
+            ValueWebSocketReceiveResult received = await _socket
+                .ReceiveAsync(message.GetMemory(BufferBytes), _end.Token)
+                .ConfigureAwait(false);
             message.Advance(received.Count);
             if (received.MessageType == WebSocketMessageType.Close || message.WrittenCount > MaxAnswerBytes)
             {

@@ -129,9 +129,7 @@ internal static class SocketMessage
         var reader = new Utf8JsonReader(text);
         try
         {
-            while (reader.Read())
-            {
-            }
+            while (reader.Read()) { }
 
             return true;
         }

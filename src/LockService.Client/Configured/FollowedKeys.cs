@@ -12,7 +12,9 @@ namespace LockService.Client.Configured;
 /// <param name="isOptional">Whether the program starts without them if the service is away and there are no saved ones.</param>
 /// <param name="saved">Keeps the last values; null for no file.</param>
 /// <param name="tell">Hears of everything that goes wrong and does not end the program.</param>
-internal sealed class FollowedKeys(ServiceCaller calls, string prefix, bool isOptional, SavedKeys? saved, Action<Exception> tell) : ConfigurationProvider, IDisposable
+internal sealed class FollowedKeys(ServiceCaller calls, string prefix, bool isOptional, SavedKeys? saved, Action<Exception> tell)
+    : ConfigurationProvider,
+        IDisposable
 {
     /// <summary>Lists leave larger values out.</summary>
     private const int MaxListedBytes = 512 * 1024;
@@ -61,7 +63,12 @@ internal sealed class FollowedKeys(ServiceCaller calls, string prefix, bool isOp
                 Data = values;
             }
 
-            Tell(new TimeoutException($"The service is away. Until it is back, the program goes on with {Data.Count} values that were known before.", e));
+            Tell(
+                new TimeoutException(
+                    $"The service is away. Until it is back, the program goes on with {Data.Count} values that were known before.",
+                    e
+                )
+            );
         }
     }
 
@@ -73,8 +80,10 @@ internal sealed class FollowedKeys(ServiceCaller calls, string prefix, bool isOp
         {
             try
             {
-                IAsyncEnumerable<SseItem<byte[]>> events = new EventStream(calls, TimeProvider.System)
-                    .FollowAsync(ResourcePath.WithQuery("/v1/config", ("prefix", prefix)), stop);
+                IAsyncEnumerable<SseItem<byte[]>> events = new EventStream(calls, TimeProvider.System).FollowAsync(
+                    ResourcePath.WithQuery("/v1/config", ("prefix", prefix)),
+                    stop
+                );
                 await foreach (SseItem<byte[]> _ in events.ConfigureAwait(false))
                 {
                     if (TakeIn(await ReadAsync(stop).ConfigureAwait(false)))
@@ -142,7 +151,11 @@ internal sealed class FollowedKeys(ServiceCaller calls, string prefix, bool isOp
     {
         var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
         IAsyncEnumerable<ConfigItem> items = calls.ListAsync<ConfigListReply, ConfigItem>(
-            "/v1/config?values=true", prefix, page => new(page.Items, page.Next), cancellation);
+            "/v1/config?values=true",
+            prefix,
+            page => new(page.Items, page.Next),
+            cancellation
+        );
         await foreach (ConfigItem item in items.ConfigureAwait(false))
         {
             string section = item.Key[prefix.Length..].Replace('.', ':').Trim(':');

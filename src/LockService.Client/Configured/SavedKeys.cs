@@ -21,7 +21,8 @@ internal sealed class SavedKeys(string file)
             return null;
         }
 
-        using var read = (ConfigurationRoot)new ConfigurationBuilder().AddJsonFile(Path.GetFullPath(file), optional: false, reloadOnChange: false).Build();
+        using var read = (ConfigurationRoot)
+            new ConfigurationBuilder().AddJsonFile(Path.GetFullPath(file), optional: false, reloadOnChange: false).Build();
         return read.AsEnumerable().Where(one => one.Value is not null).ToDictionary(StringComparer.OrdinalIgnoreCase);
     }
 

@@ -11,11 +11,12 @@ internal sealed partial class LeaseClock : TimeProvider
     private const int BootTime = 7;
     private const int MonotonicOfMacOS = 6;
 
-    private static readonly int? s_clock = OperatingSystem.IsLinux() ? BootTime : OperatingSystem.IsMacOS() ? MonotonicOfMacOS : null;
+    private static readonly int? s_clock =
+        OperatingSystem.IsLinux() ? BootTime
+        : OperatingSystem.IsMacOS() ? MonotonicOfMacOS
+        : null;
 
-    private LeaseClock()
-    {
-    }
+    private LeaseClock() { }
 
     internal static LeaseClock Instance { get; } = new();
 

@@ -14,7 +14,13 @@ internal sealed partial class LeaseService : IAsyncDisposable
     private static readonly TimeSpan s_shortest = TimeSpan.FromSeconds(1);
 
     /// <summary>How the service says that others went on holding what is wanted for all the time to wait.</summary>
-    private static readonly string[] s_notInTime = [LockErrorCodes.Held, SemaphoreErrorCodes.NoPermits, ElectionErrorCodes.NotElected, OnceErrorCodes.NotLoaded];
+    private static readonly string[] s_notInTime =
+    [
+        LockErrorCodes.Held,
+        SemaphoreErrorCodes.NoPermits,
+        ElectionErrorCodes.NotElected,
+        OnceErrorCodes.NotLoaded,
+    ];
 
     private readonly TimeProvider _clock;
     private readonly TimeSpan _retryTimeout;
@@ -45,7 +51,14 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <returns>Null if others held it for all that time.</returns>
     /// <exception cref="LockServiceException">The service refused for another reason, or was away for too long.</exception>
     internal async Task<Granted<TReply>?> AcquireAsync<TRequest, TReply>(
-        string path, Func<long, TRequest> request, Func<TReply, LeaseTerms> terms, string? refusal, LeaseOptions options, CancellationToken cancellation, Func<Lease, Task>? giveBack = null)
+        string path,
+        Func<long, TRequest> request,
+        Func<TReply, LeaseTerms> terms,
+        string? refusal,
+        LeaseOptions options,
+        CancellationToken cancellation,
+        Func<Lease, Task>? giveBack = null
+    )
         where TReply : class
     {
         giveBack ??= ReleaseAsync;
@@ -54,7 +67,10 @@ internal sealed partial class LeaseService : IAsyncDisposable
         while (true)
         {
             TimeSpan left = options.Wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : options.Wait - _clock.GetElapsedTime(start);
-            TimeSpan wait = left < TimeSpan.Zero ? TimeSpan.Zero : left < s_longestWait ? left : s_longestWait;
+            TimeSpan wait =
+                left < TimeSpan.Zero ? TimeSpan.Zero
+                : left < s_longestWait ? left
+                : s_longestWait;
             Call call = Call.Post(path, request((long)Math.Ceiling(wait.TotalMilliseconds)), wait);
             Answer answer;
             try
@@ -93,8 +109,15 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <exception cref="LockServiceException">The service refused for another reason, or was away for too long.</exception>
     internal async Task<LeaseReply?> ConvertAsync(string name, Lease lease, LockMode mode, TimeSpan wait, CancellationToken cancellation)
     {
-        var request = new ConvertRequest { LeaseId = lease.Id, Mode = mode, WaitMs = (long)wait.TotalMilliseconds };
-        Answer answer = await Calls.SendAsync(Call.Post($"{ResourcePath.Of("locks", name)}/convert", request, wait), cancellation).ConfigureAwait(false);
+        var request = new ConvertRequest
+        {
+            LeaseId = lease.Id,
+            Mode = mode,
+            WaitMs = (long)wait.TotalMilliseconds,
+        };
+        Answer answer = await Calls
+            .SendAsync(Call.Post($"{ResourcePath.Of("locks", name)}/convert", request, wait), cancellation)
+            .ConfigureAwait(false);
         switch (answer.Problem?.Code)
         {
             case LockErrorCodes.Held:
@@ -135,7 +158,11 @@ internal sealed partial class LeaseService : IAsyncDisposable
     internal async Task ReopenAsync(string name, Lease lease)
     {
         Forget(lease);
-        await ReleaseAsync([lease], Call.Post($"{ResourcePath.Of("locks", name)}/release", new ReleaseLockRequest { LeaseId = lease.Id, Reopen = true })).ConfigureAwait(false);
+        await ReleaseAsync(
+                [lease],
+                Call.Post($"{ResourcePath.Of("locks", name)}/release", new ReleaseLockRequest { LeaseId = lease.Id, Reopen = true })
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Stops the renewals of a lease that was ended in another way.</summary>
@@ -168,7 +195,10 @@ internal sealed partial class LeaseService : IAsyncDisposable
     }
 
     private Task ReleaseAsync(Lease[] leases) =>
-        ReleaseAsync(leases, Call.Post("/v1/leases/release", new ReleaseLeasesRequest { LeaseIds = [.. leases.Select(lease => lease.Id)] }));
+        ReleaseAsync(
+            leases,
+            Call.Post("/v1/leases/release", new ReleaseLeasesRequest { LeaseIds = [.. leases.Select(lease => lease.Id)] })
+        );
 
     private async Task ReleaseAsync(Lease[] leases, Call call)
     {
@@ -179,7 +209,11 @@ internal sealed partial class LeaseService : IAsyncDisposable
 
         // The service counts from when it heard of a lease, and may hold it for others still when it is over here.
         TimeSpan left = leases.Max(lease => lease.Remaining);
-        using var limit = new CancellationTokenSource(left < s_shortest ? s_shortest : left < _retryTimeout ? left : _retryTimeout);
+        using var limit = new CancellationTokenSource(
+            left < s_shortest ? s_shortest
+            : left < _retryTimeout ? left
+            : _retryTimeout
+        );
         try
         {
             // Without a key, of which the service would keep a record: what is released twice is released.
@@ -205,7 +239,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
             // Without a key: a renewal that is sent twice is one renewal.
             Call call = Call.Post("/v1/leases/renew", new RenewLeasesRequest { LeaseIds = ids }) with { Key = null };
             Answer answer = await Calls.SendOnceAsync(call, cancellation).ConfigureAwait(false);
-            return answer.Read<RenewLeasesReply>().Renewed.ToDictionary(one => one.LeaseId, one => (TimeSpan?)TimeSpan.FromMilliseconds(one.TtlMs));
+            return answer
+                .Read<RenewLeasesReply>()
+                .Renewed.ToDictionary(one => one.LeaseId, one => (TimeSpan?)TimeSpan.FromMilliseconds(one.TtlMs));
         }
         finally
         {
@@ -222,7 +258,9 @@ internal sealed partial class LeaseService : IAsyncDisposable
         using var limit = new CancellationTokenSource(_retryTimeout);
         try
         {
-            Answer answer = await Calls.SendAsync(call with { Header = ("Prefer", "wait=0"), Wait = TimeSpan.Zero }, limit.Token).ConfigureAwait(false);
+            Answer answer = await Calls
+                .SendAsync(call with { Header = ("Prefer", "wait=0"), Wait = TimeSpan.Zero }, limit.Token)
+                .ConfigureAwait(false);
             if (answer.Problem is null)
             {
                 LeaseTerms granted = terms(answer.Read<TReply>());
@@ -244,7 +282,8 @@ internal sealed partial class LeaseService : IAsyncDisposable
     {
         if (left < -_retryTimeout)
         {
-            string detail = $"The service answers so slowly that a lease of {ttl.TotalSeconds} s is nearly over when the answer comes. Take a longer one.";
+            string detail =
+                $"The service answers so slowly that a lease of {ttl.TotalSeconds} s is nearly over when the answer comes. Take a longer one.";
             throw new LockServiceException(new Problem { Code = LockServiceException.Unreachable, Detail = detail });
         }
     }
@@ -262,7 +301,11 @@ internal sealed partial class LeaseService : IAsyncDisposable
         [LoggerMessage(1, LogLevel.Warning, "{Count} leases could not be released, and end by themselves: {Reason}")]
         internal static partial void NotReleased(ILogger logger, int count, string reason);
 
-        [LoggerMessage(2, LogLevel.Warning, "Nobody knows whether a lease was granted to a caller who has left; if so, it ends by itself: {Reason}")]
+        [LoggerMessage(
+            2,
+            LogLevel.Warning,
+            "Nobody knows whether a lease was granted to a caller who has left; if so, it ends by itself: {Reason}"
+        )]
         internal static partial void NotWithdrawn(ILogger logger, string? reason);
     }
 }

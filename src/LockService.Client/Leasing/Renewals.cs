@@ -11,7 +11,11 @@ namespace LockService.Client.Leasing;
 /// <param name="clock">The clock.</param>
 /// <param name="logger">Hears of renewals that fail.</param>
 internal sealed partial class Renewals(
-    Func<string[], CancellationToken, Task<IReadOnlyDictionary<string, TimeSpan?>>> renew, int most, TimeProvider clock, ILogger logger) : IDisposable
+    Func<string[], CancellationToken, Task<IReadOnlyDictionary<string, TimeSpan?>>> renew,
+    int most,
+    TimeProvider clock,
+    ILogger logger
+) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly List<Renewed> _held = [];
@@ -25,8 +29,15 @@ internal sealed partial class Renewals(
     {
         lock (_gate)
         {
-            _timer ??= clock.CreateTimer(static renewals => ((Renewals)renewals!).SendDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-            _held.Add(new Renewed(lease, ttl, new WeakReference(holder)) { DueIn = lease.Remaining - (ttl * 2 / 3), SetAt = clock.GetTimestamp() });
+            _timer ??= clock.CreateTimer(
+                static renewals => ((Renewals)renewals!).SendDue(),
+                this,
+                Timeout.InfiniteTimeSpan,
+                Timeout.InfiniteTimeSpan
+            );
+            _held.Add(
+                new Renewed(lease, ttl, new WeakReference(holder)) { DueIn = lease.Remaining - (ttl * 2 / 3), SetAt = clock.GetTimestamp() }
+            );
             SetTimer();
         }
     }
@@ -109,8 +120,11 @@ internal sealed partial class Renewals(
         long sentAt = clock.GetTimestamp();
         try
         {
-            using var limit = new CancellationTokenSource(batch.Max(one => one.Lease.Remaining) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero);
-            IReadOnlyDictionary<string, TimeSpan?> answer = await renew([.. batch.Select(one => one.Lease.Id)], limit.Token).ConfigureAwait(false);
+            using var limit = new CancellationTokenSource(
+                batch.Max(one => one.Lease.Remaining) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero
+            );
+            IReadOnlyDictionary<string, TimeSpan?> answer = await renew([.. batch.Select(one => one.Lease.Id)], limit.Token)
+                .ConfigureAwait(false);
             lock (_gate)
             {
                 foreach (Renewed one in batch)

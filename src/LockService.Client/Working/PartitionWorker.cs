@@ -7,7 +7,12 @@ namespace LockService.Client.Working;
 
 /// <summary>Works on what a member of a group is assigned, and gives up what others are to have.</summary>
 internal sealed class PartitionWorker(
-    ServiceCaller calls, string path, Lease lease, int partitions, Func<AssignedPartition, CancellationToken, Task> work)
+    ServiceCaller calls,
+    string path,
+    Lease lease,
+    int partitions,
+    Func<AssignedPartition, CancellationToken, Task> work
+)
 {
     private readonly Dictionary<AssignedPartition, (Task Work, CancellationTokenSource Stop)> _running = [];
     private Exception? _failure;
@@ -54,7 +59,11 @@ internal sealed class PartitionWorker(
     }
 
     /// <summary>The answer is held back until something changes, but not for longer than the service wants to be asked again.</summary>
-    private async Task<AssignmentReply> AskAsync(AssignmentReply? last, IReadOnlyList<AssignedPartition> released, CancellationToken cancellation)
+    private async Task<AssignmentReply> AskAsync(
+        AssignmentReply? last,
+        IReadOnlyList<AssignedPartition> released,
+        CancellationToken cancellation
+    )
     {
         TimeSpan wait = released.Count > 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds((last?.SyncAfterMs ?? 0) / 2);
         var request = new AssignmentRequest

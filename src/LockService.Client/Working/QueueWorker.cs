@@ -7,7 +7,14 @@ namespace LockService.Client.Working;
 
 /// <summary>Takes messages of one queue whenever a handler is free, and extends all their leases in one request.</summary>
 internal sealed partial class QueueWorker(
-    ServiceCaller calls, string path, Func<MessageReply, Lease, Task> handler, WorkerOptions options, string owner, TimeProvider clock, ILogger logger)
+    ServiceCaller calls,
+    string path,
+    Func<MessageReply, Lease, Task> handler,
+    WorkerOptions options,
+    string owner,
+    TimeProvider clock,
+    ILogger logger
+)
 {
     /// <summary>How long one request waits for messages: short enough for proxies.</summary>
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(30);
@@ -70,7 +77,13 @@ internal sealed partial class QueueWorker(
     private async Task<IReadOnlyList<(MessageReply Message, Lease Lease)>> TakeAsync(int most, CancellationToken cancellation)
     {
         long countedFrom = clock.GetTimestamp();
-        var request = new DequeueRequest { Max = most, WaitMs = (long)s_wait.TotalMilliseconds, LeaseMs = (long)options.Lease.TotalMilliseconds, Owner = owner };
+        var request = new DequeueRequest
+        {
+            Max = most,
+            WaitMs = (long)s_wait.TotalMilliseconds,
+            LeaseMs = (long)options.Lease.TotalMilliseconds,
+            Owner = owner,
+        };
         Answer answer = await calls.SendAsync(Call.Post($"{path}/dequeue", request, s_wait), cancellation).ConfigureAwait(false);
         IReadOnlyList<MessageReply> messages = answer.Read<DequeueReply>().Messages;
         if (messages.Count > 0 && clock.GetElapsedTime(countedFrom) > options.Lease / 10)
@@ -92,9 +105,20 @@ internal sealed partial class QueueWorker(
             string[] ids = [message.LeaseId];
             TimeSpan pause = options.PauseAfter(message.DeliveryCount);
             string? failure = await TryHandleAsync(message, lease, pause).ConfigureAwait(false);
-            await SendAsync(failure is null
-                ? Call.Post($"{path}/ack", new AckRequest { LeaseIds = ids })
-                : Call.Post($"{path}/nack", new NackRequest { LeaseIds = ids, DelayMs = (long)pause.TotalMilliseconds, Reason = failure })).ConfigureAwait(false);
+            await SendAsync(
+                    failure is null
+                        ? Call.Post($"{path}/ack", new AckRequest { LeaseIds = ids })
+                        : Call.Post(
+                            $"{path}/nack",
+                            new NackRequest
+                            {
+                                LeaseIds = ids,
+                                DelayMs = (long)pause.TotalMilliseconds,
+                                Reason = failure,
+                            }
+                        )
+                )
+                .ConfigureAwait(false);
         }
         catch (LockServiceException e)
         {
@@ -129,7 +153,9 @@ internal sealed partial class QueueWorker(
     {
         // Without a key: an extension that is sent twice is one extension.
         var request = new ExtendRequest { LeaseIds = ids, LeaseMs = (long)options.Lease.TotalMilliseconds };
-        Answer answer = await calls.SendOnceAsync(Call.Post($"{path}/extend", request) with { Key = null }, cancellation).ConfigureAwait(false);
+        Answer answer = await calls
+            .SendOnceAsync(Call.Post($"{path}/extend", request) with { Key = null }, cancellation)
+            .ConfigureAwait(false);
         IReadOnlyList<string> lost = answer.IsUnless(ErrorCodes.LeaseLost) ? answer.Read<ExtendReply>().Lost : ids;
         return ids.Except(lost).ToDictionary(id => id, _ => (TimeSpan?)options.Lease);
     }

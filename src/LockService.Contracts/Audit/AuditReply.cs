@@ -27,4 +27,5 @@ public sealed record AuditItem(
     string? Resource,
     [property: Required] int Status,
     string? Code,
-    string? Reason);
+    string? Reason
+);

@@ -49,7 +49,12 @@ public sealed record ArriveRequest : IWaitingRequest
         long most = Math.Min(MaxDataBytes, MaxDataBytesTogether / Math.Clamp(parties, 1, MaxParties));
         if (Data.Utf8.Length > most)
         {
-            errors.Add("data", FormattableString.Invariant($"must have at most {most} bytes as JSON in UTF-8 for {parties} parties, but has {Data.Utf8.Length}."));
+            errors.Add(
+                "data",
+                FormattableString.Invariant(
+                    $"must have at most {most} bytes as JSON in UTF-8 for {parties} parties, but has {Data.Utf8.Length}."
+                )
+            );
         }
     }
 }

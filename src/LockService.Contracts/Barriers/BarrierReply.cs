@@ -12,7 +12,8 @@ public sealed record GenerationReply(
     [property: Required] string Name,
     [property: Required] long Generation,
     [property: Required] long Parties,
-    [property: Required] IReadOnlyList<ParticipantReply> Participants);
+    [property: Required] IReadOnlyList<ParticipantReply> Participants
+);
 
 /// <summary>A participant.</summary>
 /// <param name="Participant">The name.</param>
@@ -28,7 +29,8 @@ public sealed record BarrierReply(
     [property: Required] string Name,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? Generation,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? Parties,
-    [property: Required] IReadOnlyList<ParticipantReply> Participants);
+    [property: Required] IReadOnlyList<ParticipantReply> Participants
+);
 
 /// <summary>A page of barriers at which somebody waits.</summary>
 /// <param name="Items">The barriers in the order of their names. A page may have fewer than `limit` although more follow.</param>
@@ -37,13 +39,18 @@ public sealed record BarrierReply(
 public sealed record BarrierListReply(
     [property: Required] IReadOnlyList<WaitingBarrierReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);
 
 /// <summary>A barrier in a list.</summary>
 /// <param name="Name">The barrier.</param>
 /// <param name="Parties">How many the participants wait for.</param>
 /// <param name="Arrived">The names of the first 100 who are there, in the order of their arrival.</param>
-public sealed record WaitingBarrierReply([property: Required] string Name, [property: Required] long Parties, [property: Required] IReadOnlyList<string> Arrived);
+public sealed record WaitingBarrierReply(
+    [property: Required] string Name,
+    [property: Required] long Parties,
+    [property: Required] IReadOnlyList<string> Arrived
+);
 
 /// <summary>The data of an event of a barrier, except `resync`, whose data is the barrier's state, and `opened`, whose data is the generation.</summary>
 /// <param name="Name">The barrier.</param>

@@ -18,7 +18,8 @@ public sealed record ConfigReply(
     [property: Required] string ContentType,
     [property: Required] DateTimeOffset ModifiedAt,
     [property: Required] string ModifiedBy,
-    string? Comment);
+    string? Comment
+);
 
 /// <summary>
 /// A configuration key in a list, and in the events `set` and `resync`. Of `value`, `text` and `base64` it has one if values were asked for, and else none.
@@ -45,7 +46,8 @@ public sealed record ConfigItem(
     string? Etag,
     JsonText? Value,
     string? Text,
-    string? Base64);
+    string? Base64
+);
 
 /// <summary>A page of configuration keys, all as they were at one moment.</summary>
 /// <param name="Items">The keys in the order of their names.</param>
@@ -54,7 +56,8 @@ public sealed record ConfigItem(
 public sealed record ConfigListReply(
     [property: Required] IReadOnlyList<ConfigItem> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);
 
 /// <summary>The versions of a configuration key that are kept.</summary>
 /// <param name="Items">The last 20 at least, newest first.</param>

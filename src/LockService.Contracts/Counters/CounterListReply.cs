@@ -10,4 +10,5 @@ namespace LockService.Contracts;
 public sealed record CounterListReply(
     [property: Required] IReadOnlyList<CounterReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);

@@ -11,13 +11,11 @@ public sealed record CounterReply(
     [property: Required] string Name,
     [property: Required] long Value,
     [property: Required] long Version,
-    [property: Required] DateTimeOffset ModifiedAt);
+    [property: Required] DateTimeOffset ModifiedAt
+);
 
 /// <summary>What an increment did.</summary>
 /// <param name="Name">The counter.</param>
 /// <param name="Value">The value after it.</param>
 /// <param name="Previous">The value before it.</param>
-public sealed record IncrementReply(
-    [property: Required] string Name,
-    [property: Required] long Value,
-    [property: Required] long Previous);
+public sealed record IncrementReply([property: Required] string Name, [property: Required] long Value, [property: Required] long Previous);

@@ -10,7 +10,8 @@ namespace LockService.Contracts;
 public sealed record ElectionReply(
     [property: Required] string Name,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] LeaderReply? Leader,
-    [property: Required] IReadOnlyList<string> Candidates);
+    [property: Required] IReadOnlyList<string> Candidates
+);
 
 /// <summary>A leader as everybody sees it.</summary>
 /// <param name="Candidate">Who leads.</param>
@@ -23,7 +24,8 @@ public sealed record LeaderReply(
     [property: Required] JsonText Value,
     [property: Required] long Term,
     [property: Required] DateTimeOffset ElectedAt,
-    [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? RemainingMs);
+    [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? RemainingMs
+);
 
 /// <summary>A page of elections that have a leader.</summary>
 /// <param name="Items">The elections in the order of their names.</param>
@@ -32,7 +34,8 @@ public sealed record LeaderReply(
 public sealed record ElectionListReply(
     [property: Required] IReadOnlyList<ElectionReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);
 
 /// <summary>The data of an event of an election, except `resync`, whose data is the election's state.</summary>
 /// <param name="Name">The election.</param>

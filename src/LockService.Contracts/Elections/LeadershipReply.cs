@@ -23,4 +23,5 @@ public sealed record LeadershipReply(
     [property: Required] long TtlMs,
     [property: Required] long WaitedMs,
     [property: Required] DateTimeOffset AcquiredAt,
-    [property: Required] DateTimeOffset ExpiresAt);
+    [property: Required] DateTimeOffset ExpiresAt
+);

@@ -15,4 +15,5 @@ public sealed record FenceReply([property: Required] string Resource, [property:
 public sealed record FenceListReply(
     [property: Required] IReadOnlyList<FenceReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);

@@ -13,7 +13,8 @@ public sealed record AssignmentReply(
     [property: Required] int Partitions,
     [property: Required] IReadOnlyList<AssignedPartition> Assigned,
     [property: Required] IReadOnlyList<AssignedPartition> Revoked,
-    [property: Required] long SyncAfterMs);
+    [property: Required] long SyncAfterMs
+);
 
 /// <summary>A partition as a member has it.</summary>
 /// <param name="Partition">Its number, from 0.</param>

@@ -7,7 +7,11 @@ namespace LockService.Contracts;
 /// <param name="Name">The group.</param>
 /// <param name="Generation">Rises with every change of the members, not always by one, and never falls.</param>
 /// <param name="Members">The members in the order of their names.</param>
-public sealed record GroupReply([property: Required] string Name, [property: Required] long Generation, [property: Required] IReadOnlyList<GroupMemberReply> Members);
+public sealed record GroupReply(
+    [property: Required] string Name,
+    [property: Required] long Generation,
+    [property: Required] IReadOnlyList<GroupMemberReply> Members
+);
 
 /// <summary>A member as everybody sees it.</summary>
 /// <param name="Member">Its name.</param>
@@ -20,7 +24,8 @@ public sealed record GroupMemberReply(
     [property: Required] JsonText Data,
     [property: Required] int Weight,
     [property: Required] DateTimeOffset JoinedAt,
-    [property: Required] long RemainingMs);
+    [property: Required] long RemainingMs
+);
 
 /// <summary>A page of groups that have members.</summary>
 /// <param name="Items">The groups in the order of their names, each with its first 100 members.</param>
@@ -29,7 +34,8 @@ public sealed record GroupMemberReply(
 public sealed record GroupListReply(
     [property: Required] IReadOnlyList<GroupReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);
 
 /// <summary>The data of an event of a group, except `resync`, whose data is the group's state.</summary>
 /// <param name="Name">The group.</param>
@@ -37,4 +43,8 @@ public sealed record GroupListReply(
 /// <param name="Data">What it wants others to see.</param>
 /// <param name="Weight">How much of the group's work it gets, compared with others.</param>
 public sealed record GroupEventReply(
-    [property: Required] string Name, [property: Required] string Member, [property: Required] JsonText Data, [property: Required] int Weight);
+    [property: Required] string Name,
+    [property: Required] string Member,
+    [property: Required] JsonText Data,
+    [property: Required] int Weight
+);

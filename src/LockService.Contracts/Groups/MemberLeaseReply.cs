@@ -21,4 +21,5 @@ public sealed record MemberLeaseReply(
     [property: Required] long TtlMs,
     [property: Required] long WaitedMs,
     [property: Required] DateTimeOffset AcquiredAt,
-    [property: Required] DateTimeOffset ExpiresAt);
+    [property: Required] DateTimeOffset ExpiresAt
+);

@@ -48,7 +48,7 @@ internal sealed class JsonTextConverter : JsonConverter<JsonText>
     private static bool HasWholeSurrogates(ReadOnlySpan<byte> json)
     {
         bool isSecondDue = false;
-        for (int escape; (escape = json.IndexOf((byte)'\\')) >= 0;)
+        for (int escape; (escape = json.IndexOf((byte)'\\')) >= 0; )
         {
             bool isUnit = json[escape + 1] == 'u';
             int unit = isUnit ? int.Parse(json.Slice(escape + 2, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture) : 0;

@@ -8,7 +8,9 @@ namespace LockService.Contracts.Json;
 internal sealed class TimestampConverter : JsonConverter<DateTimeOffset>
 {
     public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.TryGetDateTimeOffset(out DateTimeOffset value) ? value.ToUniversalTime() : throw new JsonException("must be an RFC 3339 time.");
+        reader.TryGetDateTimeOffset(out DateTimeOffset value)
+            ? value.ToUniversalTime()
+            : throw new JsonException("must be an RFC 3339 time.");
 
     public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options)
     {

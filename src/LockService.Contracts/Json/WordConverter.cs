@@ -16,5 +16,6 @@ internal sealed class WordConverter<T> : JsonConverter<T>
         return index >= 0 ? s_values[index] : throw new JsonException($"must be \"{string.Join("\" or \"", s_words)}\".");
     }
 
-    public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(s_words[Array.IndexOf(s_values, value)]);
+    public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+        writer.WriteStringValue(s_words[Array.IndexOf(s_values, value)]);
 }

@@ -27,4 +27,5 @@ public sealed record LeaseStateReply(
     [property: Required] IReadOnlyDictionary<string, string> Metadata,
     IReadOnlyList<LeasedLock>? Locks = null,
     int? Permits = null,
-    IReadOnlyList<string>? Members = null);
+    IReadOnlyList<string>? Members = null
+);

@@ -24,4 +24,5 @@ public sealed record LeaseReply(
     [property: Required] long TtlMs,
     [property: Required] long WaitedMs,
     [property: Required] DateTimeOffset AcquiredAt,
-    [property: Required] DateTimeOffset ExpiresAt);
+    [property: Required] DateTimeOffset ExpiresAt
+);

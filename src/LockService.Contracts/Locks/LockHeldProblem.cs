@@ -1,4 +1,3 @@
-
 namespace LockService.Contracts;
 
 /// <summary>The codes of the problems that only locks have.</summary>

@@ -10,7 +10,8 @@ namespace LockService.Contracts;
 public sealed record LockListReply(
     [property: Required] IReadOnlyList<HeldLockReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);
 
 /// <summary>A held lock in a list: as it is read by itself, but for those who wait, who are only counted.</summary>
 /// <param name="Name">The lock.</param>
@@ -23,4 +24,5 @@ public sealed record HeldLockReply(
     [property: Required] bool Held,
     [property: Required] LockMode Mode,
     [property: Required] IReadOnlyList<HolderReply> Holders,
-    [property: Required] int QueueLength);
+    [property: Required] int QueueLength
+);

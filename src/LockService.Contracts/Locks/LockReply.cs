@@ -22,7 +22,8 @@ public sealed record LockReply(
     [property: Required] IReadOnlyList<WaiterReply> Waiters,
     [property: Required] int QueueLength,
     long? LockDelayRemainingMs = null,
-    string? LastOwner = null);
+    string? LastOwner = null
+);
 
 /// <summary>A holder of a lock.</summary>
 /// <param name="Owner">Who holds it, as that caller named itself.</param>
@@ -39,7 +40,8 @@ public sealed record HolderReply(
     [property: Required] DateTimeOffset AcquiredAt,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? RemainingMs,
     [property: Required] IReadOnlyDictionary<string, string> Metadata,
-    string? Name = null);
+    string? Name = null
+);
 
 /// <summary>A waiter for a lock.</summary>
 /// <param name="Position">Its place in the queue, from 1.</param>
@@ -50,4 +52,5 @@ public sealed record WaiterReply(
     [property: Required] int Position,
     [property: Required] string Owner,
     [property: Required] LockMode Mode,
-    [property: Required] long WaitingMs);
+    [property: Required] long WaitingMs
+);

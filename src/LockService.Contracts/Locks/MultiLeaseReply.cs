@@ -19,7 +19,8 @@ public sealed record MultiLeaseReply(
     [property: Required] long TtlMs,
     [property: Required] long WaitedMs,
     [property: Required] DateTimeOffset AcquiredAt,
-    [property: Required] DateTimeOffset ExpiresAt);
+    [property: Required] DateTimeOffset ExpiresAt
+);
 
 /// <summary>A lock that is held together with others.</summary>
 /// <param name="Name">The lock.</param>
@@ -31,4 +32,5 @@ public sealed record MultiLeaseReply(
 public sealed record LeasedLock(
     [property: Required] string Name,
     [property: Required] LockMode Mode,
-    [property: Required] long FencingToken);
+    [property: Required] long FencingToken
+);

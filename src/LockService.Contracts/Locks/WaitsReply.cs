@@ -9,7 +9,8 @@ namespace LockService.Contracts;
 public sealed record WaitsReply(
     [property: Required] IReadOnlyList<WaitReply> Items,
     [property: Required] IReadOnlyList<IReadOnlyList<string>> Deadlocks,
-    [property: Required] bool Truncated);
+    [property: Required] bool Truncated
+);
 
 /// <summary>One owner waits for another one.</summary>
 /// <param name="Lock">What they wait for.</param>
@@ -22,4 +23,5 @@ public sealed record WaitReply(
     [property: Required] string Waiter,
     [property: Required] string Blocker,
     [property: Required] bool Holds,
-    [property: Required] long WaitingMs);
+    [property: Required] long WaitingMs
+);

@@ -26,7 +26,8 @@ public sealed record OnceReply(
     long? TtlMs = null,
     long? WaitedMs = null,
     DateTimeOffset? AcquiredAt = null,
-    DateTimeOffset? ExpiresAt = null);
+    DateTimeOffset? ExpiresAt = null
+);
 
 /// <summary>What a caller is who wants a value.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<OnceRole>))]

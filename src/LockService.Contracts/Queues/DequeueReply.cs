@@ -22,4 +22,5 @@ public sealed record MessageReply(
     [property: Required] int Priority,
     [property: Required] int DeliveryCount,
     [property: Required] DateTimeOffset EnqueuedAt,
-    [property: Required] long LeaseMs);
+    [property: Required] long LeaseMs
+);

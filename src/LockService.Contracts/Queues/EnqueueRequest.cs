@@ -56,7 +56,14 @@ public sealed record EnqueueRequest : ICheckedRequest
     {
         get
         {
-            var message = new NewMessage { Body = Body, Priority = Priority, DelayMs = DelayMs, TtlMs = TtlMs, GroupId = GroupId };
+            var message = new NewMessage
+            {
+                Body = Body,
+                Priority = Priority,
+                DelayMs = DelayMs,
+                TtlMs = TtlMs,
+                GroupId = GroupId,
+            };
             return DeduplicationKey is { } key ? message with { DeduplicationKey = key } : message;
         }
     }
@@ -106,7 +113,11 @@ public sealed record EnqueueRequest : ICheckedRequest
 
         if (single with { Body = default } != nothing)
         {
-            yield return single.Priority != 0 ? "priority" : single.DelayMs != 0 ? "delayMs" : single.TtlMs is not null ? "ttlMs" : single.GroupId is not null ? "groupId" : "deduplicationKey";
+            yield return single.Priority != 0 ? "priority"
+            : single.DelayMs != 0 ? "delayMs"
+            : single.TtlMs is not null ? "ttlMs"
+            : single.GroupId is not null ? "groupId"
+            : "deduplicationKey";
         }
     }
 }

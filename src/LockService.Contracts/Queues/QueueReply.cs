@@ -21,7 +21,8 @@ public sealed record QueueReply(
     [property: Required] long DeadLettered,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? OldestAgeMs,
     [property: Required] bool Paused,
-    [property: Required] QueueSettingsReply Settings);
+    [property: Required] QueueSettingsReply Settings
+);
 
 /// <summary>The data of an event of a queue, except `resync`, whose data is the queue's state.</summary>
 /// <param name="Name">The queue.</param>
@@ -35,7 +36,8 @@ public sealed record QueueEventReply([property: Required] string Name, [property
 public sealed record QueueListReply(
     [property: Required] IReadOnlyList<QueueReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);
 
 /// <summary>The settings of a queue.</summary>
 /// <param name="MaxLength">The most messages, dead letters not counted.</param>
@@ -52,14 +54,16 @@ public sealed record QueueSettingsReply(
     [property: Required] long MaxBackoffMs,
     [property: Required] DeadLetterEffect OnDeadLetter,
     [property: Required] DeduplicationScope Deduplicate,
-    [property: Required] long DeduplicationWindowMs);
+    [property: Required] long DeduplicationWindowMs
+);
 
 /// <summary>Messages of a queue, in the order in which they leave.</summary>
 /// <param name="Items">The messages.</param>
 /// <param name="Next">What to give as `after` to get the next page; null if this is the last one.</param>
 public sealed record QueueMessagesReply(
     [property: Required] IReadOnlyList<QueueMessageReply> Items,
-    [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next);
+    [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next
+);
 
 /// <summary>A message as it is in the queue.</summary>
 /// <param name="MessageId">Its id.</param>
@@ -80,14 +84,20 @@ public sealed record QueueMessageReply(
     [property: Required] DateTimeOffset EnqueuedAt,
     [property: Required] IReadOnlyList<DeliveryReply> Deliveries,
     string? GroupId = null,
-    DateTimeOffset? AvailableAt = null);
+    DateTimeOffset? AvailableAt = null
+);
 
 /// <summary>A delivery of a message.</summary>
 /// <param name="At">When it began; for people to read.</param>
 /// <param name="Ended">How it ended.</param>
 /// <param name="Owner">Who got the message.</param>
 /// <param name="Reason">Why it was given back, if that was said.</param>
-public sealed record DeliveryReply([property: Required] DateTimeOffset At, [property: Required] DeliveryEnd Ended, string? Owner = null, string? Reason = null);
+public sealed record DeliveryReply(
+    [property: Required] DateTimeOffset At,
+    [property: Required] DeliveryEnd Ended,
+    string? Owner = null,
+    string? Reason = null
+);
 
 /// <summary>How a delivery ended.</summary>
 [JsonConverter(typeof(WordConverter<DeliveryEnd>))]

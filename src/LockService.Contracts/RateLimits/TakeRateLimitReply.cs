@@ -14,7 +14,8 @@ public sealed record TakeRateLimitReply(
     [property: Required] bool Allowed,
     [property: Required] long Remaining,
     [property: Required] long RetryAfterMs,
-    [property: Required] long ResetMs);
+    [property: Required] long ResetMs
+);
 
 /// <summary>What was taken from several rate limits.</summary>
 /// <param name="Limits">In the order of the request.</param>
@@ -37,7 +38,8 @@ public sealed record RateLimitReply(
     [property: Required] long Remaining,
     [property: Required] long ResetMs,
     string? Period = null,
-    string? TimeZone = null);
+    string? TimeZone = null
+);
 
 /// <summary>A page of rate limits that are not full.</summary>
 /// <param name="Items">The limits in the order of their names.</param>
@@ -46,4 +48,5 @@ public sealed record RateLimitReply(
 public sealed record RateLimitListReply(
     [property: Required] IReadOnlyList<RateLimitReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);

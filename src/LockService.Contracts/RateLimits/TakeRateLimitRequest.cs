@@ -66,7 +66,10 @@ public sealed record TakeRateLimitRequest : IWaitingRequest
             Refuse($"{before}period", Period is "day" or "month" ? null : Period, "must be day or month.");
             Refuse($"{before}windowMs", WindowMs, "cannot be beside a period.");
             Refuse($"{before}burst", Burst, "cannot be beside a period.");
-            if (TimeZone is not null && !(SetScheduleRequest.ZoneName().IsMatch(TimeZone) && TimeZoneInfo.TryFindSystemTimeZoneById(TimeZone, out _)))
+            if (
+                TimeZone is not null
+                && !(SetScheduleRequest.ZoneName().IsMatch(TimeZone) && TimeZoneInfo.TryFindSystemTimeZoneById(TimeZone, out _))
+            )
             {
                 errors.Add($"{before}timeZone", "is no time zone that the service knows.");
             }

@@ -78,8 +78,15 @@ public sealed record RateLimitToTake
 
     /// <summary>The same as a request for this limit alone.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
-    public TakeRateLimitRequest WithoutName => new()
-    {
-        Cost = Cost, Limit = Limit, WindowMs = WindowMs, Period = Period, TimeZone = TimeZone, Burst = Burst, WaitMs = WaitMs,
-    };
+    public TakeRateLimitRequest WithoutName =>
+        new()
+        {
+            Cost = Cost,
+            Limit = Limit,
+            WindowMs = WindowMs,
+            Period = Period,
+            TimeZone = TimeZone,
+            Burst = Burst,
+            WaitMs = WaitMs,
+        };
 }

@@ -24,7 +24,8 @@ public sealed record ScheduleReply(
     [property: Required] string Missed,
     [property: Required] DateTimeOffset NextAt,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] DateTimeOffset? LastAt,
-    [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? LastMessageId);
+    [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? LastMessageId
+);
 
 /// <summary>A page of schedules.</summary>
 /// <param name="Items">The schedules in the order of their names.</param>
@@ -33,4 +34,5 @@ public sealed record ScheduleReply(
 public sealed record ScheduleListReply(
     [property: Required] IReadOnlyList<ScheduleReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);

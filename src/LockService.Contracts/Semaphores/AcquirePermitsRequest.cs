@@ -51,7 +51,12 @@ public sealed record AcquirePermitsRequest : IWaitingRequest
     public void Check(RequestErrors errors)
     {
         errors.RequireRange("limit", Limit ?? 1, 1, SetSemaphoreRequest.MaxLimit);
-        errors.RequireRange("permits", Permits, 1, Limit is > 0 and <= SetSemaphoreRequest.MaxLimit ? Limit.Value : SetSemaphoreRequest.MaxLimit);
+        errors.RequireRange(
+            "permits",
+            Permits,
+            1,
+            Limit is > 0 and <= SetSemaphoreRequest.MaxLimit ? Limit.Value : SetSemaphoreRequest.MaxLimit
+        );
         errors.RequireRange("ttlMs", TtlMs, LeaseLimits.MinTtlMs, LeaseLimits.MaxTtlMs);
         errors.RequireRange("waitMs", WaitMs, 0, LeaseLimits.MaxWaitMs);
         errors.RequireRange("priority", Priority, 0, LeaseLimits.MaxPriority);

@@ -25,4 +25,5 @@ public sealed record PermitLeaseReply(
     [property: Required] long TtlMs,
     [property: Required] long WaitedMs,
     [property: Required] DateTimeOffset AcquiredAt,
-    [property: Required] DateTimeOffset ExpiresAt);
+    [property: Required] DateTimeOffset ExpiresAt
+);

@@ -18,7 +18,8 @@ public sealed record SemaphoreReply(
     IReadOnlyList<string>? Members,
     [property: Required] IReadOnlyList<PermitHolderReply> Holders,
     [property: Required] IReadOnlyList<PermitWaiterReply> Waiters,
-    [property: Required] int QueueLength);
+    [property: Required] int QueueLength
+);
 
 /// <summary>A holder of permits.</summary>
 /// <param name="Owner">Who holds them, as that caller named itself.</param>
@@ -35,7 +36,8 @@ public sealed record PermitHolderReply(
     [property: Required] long FencingToken,
     [property: Required] DateTimeOffset AcquiredAt,
     [property: Required] long RemainingMs,
-    [property: Required] IReadOnlyDictionary<string, string> Metadata);
+    [property: Required] IReadOnlyDictionary<string, string> Metadata
+);
 
 /// <summary>A waiter for permits.</summary>
 /// <param name="Position">Its place in the queue, from 1.</param>
@@ -46,7 +48,8 @@ public sealed record PermitWaiterReply(
     [property: Required] int Position,
     [property: Required] string Owner,
     [property: Required] int Permits,
-    [property: Required] long WaitingMs);
+    [property: Required] long WaitingMs
+);
 
 /// <summary>A page of semaphores.</summary>
 /// <param name="Items">The semaphores in the order of their names.</param>
@@ -55,7 +58,8 @@ public sealed record PermitWaiterReply(
 public sealed record SemaphoreListReply(
     [property: Required] IReadOnlyList<SemaphoreReply> Items,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Next,
-    IReadOnlyList<string>? Prefixes = null);
+    IReadOnlyList<string>? Prefixes = null
+);
 
 /// <summary>The data of an event of a semaphore, except `resync`, whose data is the semaphore's state.</summary>
 /// <param name="Name">The semaphore.</param>
@@ -65,4 +69,10 @@ public sealed record SemaphoreListReply(
 /// <param name="FencingToken">The holder's token.</param>
 /// <param name="RemainingMs">About how much is left of the lease: for `acquired`, `renewed` and `expiring-soon`.</param>
 public sealed record SemaphoreEventReply(
-    [property: Required] string Name, string? Owner, [property: Required] int Permits, IReadOnlyList<string>? Members, long? FencingToken, long? RemainingMs);
+    [property: Required] string Name,
+    string? Owner,
+    [property: Required] int Permits,
+    IReadOnlyList<string>? Members,
+    long? FencingToken,
+    long? RemainingMs
+);

@@ -6,7 +6,11 @@ namespace LockService.Contracts;
 /// <param name="By">By what they are compared: `waits`, `holds` or `churn`.</param>
 /// <param name="WindowMs">How long what callers did counts.</param>
 /// <param name="Items">Those that had most come first.</param>
-public sealed record HotReply([property: Required] string By, [property: Required] long WindowMs, [property: Required] IReadOnlyList<HotResourceReply> Items);
+public sealed record HotReply(
+    [property: Required] string By,
+    [property: Required] long WindowMs,
+    [property: Required] IReadOnlyList<HotResourceReply> Items
+);
 
 /// <summary>What callers did with one resource.</summary>
 /// <param name="Kind">As in its route: `locks`, `elections`, `semaphores` or `once`.</param>
@@ -23,4 +27,5 @@ public sealed record HotResourceReply(
     [property: Required] long Refusals,
     [property: Required] long Waits,
     [property: Required] long WaitedMs,
-    [property: Required] long HeldMs);
+    [property: Required] long HeldMs
+);

@@ -12,7 +12,8 @@ public sealed record StatusReply(
     [property: Required] string Version,
     [property: Required] string InstanceId,
     [property: Required] bool Draining,
-    [property: Required] ZooKeeperReply ZooKeeper);
+    [property: Required] ZooKeeperReply ZooKeeper
+);
 
 /// <summary>An instance's connection to ZooKeeper.</summary>
 /// <param name="State">`connecting`, `connected` or `ended`.</param>
@@ -25,7 +26,8 @@ public sealed record ZooKeeperReply(
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? SessionId,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? SessionTimeoutMs,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Server,
-    [property: Required] IReadOnlyList<string> Ensemble);
+    [property: Required] IReadOnlyList<string> Ensemble
+);
 
 /// <summary>The answer of a health probe that succeeds.</summary>
 /// <param name="Status">`live` or `ready`.</param>

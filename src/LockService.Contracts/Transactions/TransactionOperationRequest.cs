@@ -53,7 +53,15 @@ public sealed record TransactionOperationRequest
                 (DeleteConfig, "deleteConfig.key", DeleteConfig?.Key, "config", "admin"),
                 (Release, "release", null, null, null),
                 (Pass, "pass.resource", Pass?.Resource, "fences", "use"),
-                (Read, "read", Read?.Counter ?? Read?.Config ?? Read?.Lock, Read?.Counter is not null ? "counters" : Read?.Config is not null ? "config" : "locks", "read"),
+                (
+                    Read,
+                    "read",
+                    Read?.Counter ?? Read?.Config ?? Read?.Lock,
+                    Read?.Counter is not null ? "counters"
+                    : Read?.Config is not null ? "config"
+                    : "locks",
+                    "read"
+                ),
             }.Where(one => one.Operation is not null),
         ];
         if (given is not [var only])
@@ -138,7 +146,14 @@ public sealed record IncrementOperation
     [DefaultValue(0L)]
     public long Initial { get; set; }
 
-    internal IncrementRequest ToRequest() => new() { By = By, Min = Min, Max = Max, Initial = Initial };
+    internal IncrementRequest ToRequest() =>
+        new()
+        {
+            By = By,
+            Min = Min,
+            Max = Max,
+            Initial = Initial,
+        };
 }
 
 /// <summary>As the request to set a counter.</summary>
@@ -189,7 +204,16 @@ public sealed record EnqueueOperation
 
     /// <summary>The request alone.</summary>
     public EnqueueRequest ToRequest() =>
-        new() { Body = Body, Priority = Priority, DelayMs = DelayMs, TtlMs = TtlMs, DeduplicationKey = DeduplicationKey, GroupId = GroupId, Messages = Messages };
+        new()
+        {
+            Body = Body,
+            Priority = Priority,
+            DelayMs = DelayMs,
+            TtlMs = TtlMs,
+            DeduplicationKey = DeduplicationKey,
+            GroupId = GroupId,
+            Messages = Messages,
+        };
 }
 
 /// <summary>As the request to acknowledge messages.</summary>

@@ -29,7 +29,12 @@ public sealed record TransactionRequest : ICheckedRequest
     {
         if (If.Count > MaxOperations || Then.Count > MaxOperations || Else.Count > MaxOperations)
         {
-            errors.Add(If.Count > MaxOperations ? "if" : Then.Count > MaxOperations ? "then" : "else", $"must have at most {MaxOperations} items.");
+            errors.Add(
+                If.Count > MaxOperations ? "if"
+                    : Then.Count > MaxOperations ? "then"
+                    : "else",
+                $"must have at most {MaxOperations} items."
+            );
             return;
         }
 
@@ -48,7 +53,12 @@ public sealed record TransactionRequest : ICheckedRequest
         CheckOperations(errors, "else", Else, mayReadLocks);
     }
 
-    private static void CheckOperations(RequestErrors errors, string member, IReadOnlyList<TransactionOperationRequest> operations, bool mayReadLocks)
+    private static void CheckOperations(
+        RequestErrors errors,
+        string member,
+        IReadOnlyList<TransactionOperationRequest> operations,
+        bool mayReadLocks
+    )
     {
         long bytes = 0;
         for (int i = 0; i < operations.Count; i++)
@@ -118,7 +128,10 @@ public sealed record TransactionConditionRequest
         }
         else
         {
-            (string member, string kind) = Counter is not null ? ("counter", "counters") : Config is not null ? ("config", "config") : ("election", "elections");
+            (string member, string kind) =
+                Counter is not null ? ("counter", "counters")
+                : Config is not null ? ("config", "config")
+                : ("election", "elections");
             errors.RequireName($"{at}.{member}", Counter ?? Config ?? Election, kind, "read");
             CheckValues(errors, at);
         }

@@ -52,7 +52,11 @@ internal static class AccessRules
             if (entry.Scheme == "auth")
             {
                 int before = resolved.Count;
-                resolved.AddRange(identities.Where(identity => identity.Scheme == Digest).Select(identity => new Acl(entry.Permissions, Digest, identity.Id)));
+                resolved.AddRange(
+                    identities
+                        .Where(identity => identity.Scheme == Digest)
+                        .Select(identity => new Acl(entry.Permissions, Digest, identity.Id))
+                );
                 if (resolved.Count == before)
                 {
                     return null;
@@ -78,7 +82,11 @@ internal static class AccessRules
 
     /// <summary>What somebody without <see cref="Permissions.Admin"/> sees of a list: users, but not the hashes of their passwords.</summary>
     internal static IReadOnlyList<Acl> Masked(IReadOnlyList<Acl> list) =>
-        [.. list.Select(entry => entry.Scheme == Digest ? entry with { Id = entry.Id[..entry.Id.IndexOf(':', StringComparison.Ordinal)] + ":x" } : entry)];
+        [
+            .. list.Select(entry =>
+                entry.Scheme == Digest ? entry with { Id = entry.Id[..entry.Id.IndexOf(':', StringComparison.Ordinal)] + ":x" } : entry
+            ),
+        ];
 
     /// <summary>The identity that a user and a password give, sent as <c>user:password</c>. ZooKeeper never refuses one.</summary>
     [SuppressMessage("Security", "CA5350:Do Not Use Weak Cryptographic Algorithms", Justification = "ZooKeeper's scheme demands it.")]
@@ -90,17 +98,22 @@ internal static class AccessRules
 
     private static bool IsAnyone(Acl entry) => entry is { Scheme: World, Id: Anyone };
 
-    private static bool IsWellFormed(Acl entry) => entry.Scheme switch
-    {
-        // Java's split drops what is empty at the end.
-        Digest => entry.Id.TrimEnd(':').Split(':').Length == 2,
-        Ip => TryParseRange(entry.Id, out _),
-        _ => false,
-    };
+    private static bool IsWellFormed(Acl entry) =>
+        entry.Scheme switch
+        {
+            // Java's split drops what is empty at the end.
+            Digest => entry.Id.TrimEnd(':').Split(':').Length == 2,
+            Ip => TryParseRange(entry.Id, out _),
+            _ => false,
+        };
 
-    private static bool Matches(Acl entry, Identity identity) => entry.Scheme == identity.Scheme && (entry.Scheme == Ip
-        ? TryParseRange(entry.Id, out IPNetwork range) && range.Contains(IPAddress.Parse(identity.Id))
-        : entry.Id == identity.Id);
+    private static bool Matches(Acl entry, Identity identity) =>
+        entry.Scheme == identity.Scheme
+        && (
+            entry.Scheme == Ip
+                ? TryParseRange(entry.Id, out IPNetwork range) && range.Contains(IPAddress.Parse(identity.Id))
+                : entry.Id == identity.Id
+        );
 
     /// <summary>An address, or one with the number of bits that count. The others may be set.</summary>
     private static bool TryParseRange(string text, out IPNetwork range)
@@ -109,7 +122,10 @@ internal static class AccessRules
         int slash = text.IndexOf('/', StringComparison.Ordinal);
         string host = slash < 0 ? text : text[..slash];
         // "127.1" is an address for .NET, and none for ZooKeeper.
-        if (!IPAddress.TryParse(host, out IPAddress? address) || (address.AddressFamily == AddressFamily.InterNetwork && host.Count(c => c == '.') != 3))
+        if (
+            !IPAddress.TryParse(host, out IPAddress? address)
+            || (address.AddressFamily == AddressFamily.InterNetwork && host.Count(c => c == '.') != 3)
+        )
         {
             return false;
         }

@@ -90,9 +90,7 @@ internal abstract class ClientConnection : IDisposable
     public void Dispose() => _output.Dispose();
 
     /// <summary>Some frames of this client were carried out, and it may send more.</summary>
-    internal virtual void Served()
-    {
-    }
+    internal virtual void Served() { }
 
     /// <summary>Cuts the connection. May be called twice.</summary>
     internal abstract void Close();

@@ -49,7 +49,8 @@ internal sealed class InProcessConnection : ClientConnection
             {
                 if (_unread.Length - _end < bytes.Length)
                 {
-                    byte[] target = unread + bytes.Length <= _unread.Length ? _unread : new byte[Math.Max(_unread.Length * 2, unread + bytes.Length)];
+                    byte[] target =
+                        unread + bytes.Length <= _unread.Length ? _unread : new byte[Math.Max(_unread.Length * 2, unread + bytes.Length)];
                     _unread.AsSpan(_start, unread).CopyTo(target);
                     (_unread, _start, _end) = (target, 0, unread);
                 }
@@ -141,9 +142,7 @@ internal sealed class InProcessConnection : ClientConnection
             }
         }
 
-        public override void Flush()
-        {
-        }
+        public override void Flush() { }
 
         public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 

@@ -135,7 +135,7 @@ internal sealed class SocketConnection : ClientConnection
         {
             foreach (byte[] bytes in _unsent.GetConsumingEnumerable())
             {
-                for (int sent = 0; sent < bytes.Length;)
+                for (int sent = 0; sent < bytes.Length; )
                 {
                     sent += _socket.Send(bytes.AsSpan(sent));
                 }

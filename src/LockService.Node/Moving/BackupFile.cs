@@ -29,7 +29,9 @@ internal static class BackupFile
         }
 
         var named = new FileInfo(path);
-        using FileStream restores = OpenRestores(Path.Join(Path.GetDirectoryName((named.ResolveLinkTarget(returnFinalTarget: true) ?? named).FullName), Restores));
+        using FileStream restores = OpenRestores(
+            Path.Join(Path.GetDirectoryName((named.ResolveLinkTarget(returnFinalTarget: true) ?? named).FullName), Restores)
+        );
         using var reader = new StreamReader(restores);
         string text = reader.ReadToEnd();
         foreach (string line in text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
@@ -41,7 +43,9 @@ internal static class BackupFile
 
         if (state.NextZxid is < 0 or >= 1L << 53)
         {
-            throw new InvalidDataException($"Fencing tokens above {state.Zxid} would be too large for JSON. Remove the lines of mere trials from {restores.Name}.");
+            throw new InvalidDataException(
+                $"Fencing tokens above {state.Zxid} would be too large for JSON. Remove the lines of mere trials from {restores.Name}."
+            );
         }
 
         restores.Write(Encoding.ASCII.GetBytes(FormattableString.Invariant($"{(text is "" or [.., '\n'] ? "" : "\n")}{state.NextZxid}\n")));
@@ -57,7 +61,10 @@ internal static class BackupFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new IOException($"A restore is noted beside its backup, so that no fencing token is given twice. Allow it to write there: {e.Message}", e);
+            throw new IOException(
+                $"A restore is noted beside its backup, so that no fencing token is given twice. Allow it to write there: {e.Message}",
+                e
+            );
         }
     }
 }

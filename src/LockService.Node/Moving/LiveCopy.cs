@@ -30,7 +30,9 @@ internal static class LiveCopy
             }
         }
 
-        throw new IOException($"{file} changes faster than it can be copied. Try again when there is less to do, or make the backup of a snapshot of its disk.");
+        throw new IOException(
+            $"{file} changes faster than it can be copied. Try again when there is less to do, or make the backup of a snapshot of its disk."
+        );
     }
 
     /// <summary>Without a log nobody has the file open; but somebody may come and go.</summary>
@@ -38,7 +40,9 @@ internal static class LiveCopy
     {
         using Stream log = Open($"{file}-wal");
         byte[] header = new byte[HeaderBytes];
-        return log.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false) == HeaderBytes ? Convert.ToHexString(header) : $"{File.GetLastWriteTimeUtc(file):O}";
+        return log.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false) == HeaderBytes
+            ? Convert.ToHexString(header)
+            : $"{File.GetLastWriteTimeUtc(file):O}";
     }
 
     private static void Copy(string from, string to)

@@ -28,7 +28,9 @@ internal sealed class LogReplay(ServerState state)
             // Transactions are numbered without gaps, from 1 in each epoch.
             if (header.Zxid != state.Zxid + 1 && (uint)header.Zxid != 1)
             {
-                throw new InvalidDataException($"The transactions between {state.Zxid:x} and {header.Zxid:x} are missing. Take all logs, or the files of another server.");
+                throw new InvalidDataException(
+                    $"The transactions between {state.Zxid:x} and {header.Zxid:x} are missing. Take all logs, or the files of another server."
+                );
             }
 
             Carry((OpCode)reader.ReadInt(), header, ref reader);

@@ -26,7 +26,13 @@ internal static class ServerFiles
         // A server derives a session's password from its id. Under the old id its client would go on, and count on nodes that it made after the backup.
         // The highest byte stays: it tells the server.
         long sessionMask = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) >>> 8 | 1;
-        SnapshotWriter.WriteFile(state, Path.Combine(version, $"{Snapshot}{state.NextZxid:x}"), Path.Combine(directory, "unfinished"), SnapshotWriter.NoDatabaseId, sessionMask);
+        SnapshotWriter.WriteFile(
+            state,
+            Path.Combine(version, $"{Snapshot}{state.NextZxid:x}"),
+            Path.Combine(directory, "unfinished"),
+            SnapshotWriter.NoDatabaseId,
+            sessionMask
+        );
     }
 
     /// <summary>Reads the newest snapshot and what came after it. The server may run meanwhile: then this is what it had at some moment.</summary>
@@ -45,7 +51,9 @@ internal static class ServerFiles
         bool isSnapshotAlone = sources is [var source] && File.Exists(source);
         if (logs.Length == 0 && !isSnapshotAlone)
         {
-            throw new InvalidDataException($"There is no log of transactions in {string.Join(" or ", sources)}. Name the server's dataLogDir too, or the snapshot itself.");
+            throw new InvalidDataException(
+                $"There is no log of transactions in {string.Join(" or ", sources)}. Name the server's dataLogDir too, or the snapshot itself."
+            );
         }
 
         (ServerState state, string snapshot) = ReadNewest(snapshots);
@@ -90,8 +98,10 @@ internal static class ServerFiles
         using FileStream file = OpenShared(path);
         byte[] head = new byte[sizeof(long) + sizeof(int)];
         file.Position = (2 * sizeof(int)) + sizeof(long);
-        while (file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false) == head.Length
-            && BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(sizeof(long))) is var length and > 0)
+        while (
+            file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false) == head.Length
+            && BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(sizeof(long))) is var length and > 0
+        )
         {
             byte[] entry = new byte[Math.Min(length, file.Length - file.Position) + 1];
             if (file.ReadAtLeast(entry, entry.Length, throwOnEndOfStream: false) <= length || entry[length] != (byte)'B')
@@ -109,14 +119,17 @@ internal static class ServerFiles
         }
     }
 
-    private static FileStream OpenShared(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 1024 * 1024);
+    private static FileStream OpenShared(string path) =>
+        new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 1024 * 1024);
 
     private static string[] FilesIn(string source)
     {
         string version = Path.Combine(source, Version);
         return File.Exists(source) ? [source]
             : Directory.Exists(version) ? Directory.GetFiles(version)
-            : throw new InvalidDataException($"{source} is not the data directory of the service, nor a snapshot, nor the data directory of a ZooKeeper server, which has a directory {Version}.");
+            : throw new InvalidDataException(
+                $"{source} is not the data directory of the service, nor a snapshot, nor the data directory of a ZooKeeper server, which has a directory {Version}."
+            );
     }
 
     private static string[] Named(string[] files, string prefix) =>
@@ -125,8 +138,15 @@ internal static class ServerFiles
     private static long ZxidOf(string file)
     {
         string name = Path.GetFileName(file);
-        return long.TryParse(name.AsSpan(name.IndexOf('.', StringComparison.Ordinal) + 1), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out long zxid)
+        return long.TryParse(
+            name.AsSpan(name.IndexOf('.', StringComparison.Ordinal) + 1),
+            NumberStyles.HexNumber,
+            CultureInfo.InvariantCulture,
+            out long zxid
+        )
             ? zxid
-            : throw new InvalidDataException($"{file} is compressed, or not ZooKeeper's. Restart the server without zookeeper.snapshot.compression.method.");
+            : throw new InvalidDataException(
+                $"{file} is compressed, or not ZooKeeper's. Restart the server without zookeeper.snapshot.compression.method."
+            );
     }
 }

@@ -56,14 +56,20 @@ internal sealed class SnapshotReader(FileStream file)
     private TreeNode ReadNode(string path, DataTree tree)
     {
         int slash = path.LastIndexOf('/');
-        TreeNode? parent = path.Length == 0 ? null
+        TreeNode? parent =
+            path.Length == 0 ? null
             : slash < 0 ? throw Damaged("is damaged: it has a node without a path")
             : tree.Find(path.AsSpan(0, slash)) ?? throw Damaged($"has {path}, but not its parent");
         int length = ReadInt();
         byte[]? data = length < 0 ? null : Take(length).ToArray();
         var rest = new JuteReader(Take((7 * sizeof(long)) + (3 * sizeof(int))));
         long acl = rest.ReadLong();
-        (long created, long modified, long createdAt, long modifiedAt) = (rest.ReadLong(), rest.ReadLong(), rest.ReadLong(), rest.ReadLong());
+        (long created, long modified, long createdAt, long modifiedAt) = (
+            rest.ReadLong(),
+            rest.ReadLong(),
+            rest.ReadLong(),
+            rest.ReadLong()
+        );
         (int version, int creations, int aclVersion) = (rest.ReadInt(), rest.ReadInt(), rest.ReadInt());
         (NodeKind kind, long owner) = OwnerField.Read(rest.ReadLong());
         return new TreeNode(++_key, parent is null ? "/" : path, parent)

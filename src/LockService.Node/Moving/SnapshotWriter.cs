@@ -23,7 +23,9 @@ internal sealed class SnapshotWriter(Stream output, long sessionMask) : IDisposa
     private const long OpenAcl = -1;
 
     private static readonly EqualityComparer<IReadOnlyList<Acl>> s_sameEntries = EqualityComparer<IReadOnlyList<Acl>>.Create(
-        (one, other) => one!.SequenceEqual(other!), list => list.Aggregate(0, HashCode.Combine));
+        (one, other) => one!.SequenceEqual(other!),
+        list => list.Aggregate(0, HashCode.Combine)
+    );
 
     private readonly JuteWriter _bytes = new();
     private readonly Adler32 _sum = new();

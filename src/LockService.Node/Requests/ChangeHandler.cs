@@ -88,7 +88,12 @@ internal sealed class ChangeHandler(DataTree tree, TreeStore store, NodeOptions 
                 : hasTtl ? NodeKind.Ttl
                 : mode is CreateMode.Ephemeral or CreateMode.EphemeralSequential ? NodeKind.Ephemeral
                 : NodeKind.Persistent;
-            long owner = kind switch { NodeKind.Ephemeral => caller.Session!.Id, NodeKind.Ttl => request.Ttl, _ => 0 };
+            long owner = kind switch
+            {
+                NodeKind.Ephemeral => caller.Session!.Id,
+                NodeKind.Ttl => request.Ttl,
+                _ => 0,
+            };
             created = tree.Create(parent, path, request.Data, acl, kind, owner, zxid, now);
         }
 
@@ -207,5 +212,7 @@ internal sealed class ChangeHandler(DataTree tree, TreeStore store, NodeOptions 
 
     /// <summary>Ten characters, the sign of an overflown number included.</summary>
     private static string Number(int number) =>
-        number >= 0 ? number.ToString("D10", CultureInfo.InvariantCulture) : "-" + (-(long)number).ToString("D9", CultureInfo.InvariantCulture);
+        number >= 0
+            ? number.ToString("D10", CultureInfo.InvariantCulture)
+            : "-" + (-(long)number).ToString("D9", CultureInfo.InvariantCulture);
 }

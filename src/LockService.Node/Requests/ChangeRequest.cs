@@ -11,13 +11,28 @@ namespace LockService.Node.Requests;
 /// <param name="Flags">Of a creation.</param>
 /// <param name="Ttl">Of a creation with a time to live, in ms; otherwise -1.</param>
 /// <param name="Version">Which the node must have; -1 for any.</param>
-internal readonly record struct ChangeRequest(OpCode Op, string Path, byte[]? Data, IReadOnlyList<Acl> Acl, int Flags, long Ttl, int Version)
+internal readonly record struct ChangeRequest(
+    OpCode Op,
+    string Path,
+    byte[]? Data,
+    IReadOnlyList<Acl> Acl,
+    int Flags,
+    long Ttl,
+    int Version
+)
 {
     // vector<ACL> with the one entry int perms=31, ustring "world", ustring "anyone"
     private static ReadOnlySpan<byte> OpenAcl => "\0\0\0\u0001\0\0\0\u001f\0\0\0\u0005world\0\0\0\u0006anyone"u8;
 
-    internal static bool IsKnown(OpCode op) => op is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl
-        or OpCode.Delete or OpCode.SetData or OpCode.Check;
+    internal static bool IsKnown(OpCode op) =>
+        op
+            is OpCode.Create
+                or OpCode.Create2
+                or OpCode.CreateContainer
+                or OpCode.CreateTtl
+                or OpCode.Delete
+                or OpCode.SetData
+                or OpCode.Check;
 
     internal static ChangeRequest Read(OpCode op, ref JuteReader reader)
     {

@@ -123,8 +123,11 @@ internal sealed class ReadHandler(DataTree tree, WatchBook watches)
         string prefix = reader.ReadString();
         // Control characters are blank, too.
         bool all = string.Concat(prefix.Where(c => c > ' ')) is "" or "/";
-        reply.WriteStrings(
-            [.. tree.EphemeralsOf(caller.Session!.Id).Select(node => node.Path).Where(path => all || path.StartsWith(prefix, StringComparison.Ordinal))]);
+        reply.WriteStrings([
+            .. tree.EphemeralsOf(caller.Session!.Id)
+                .Select(node => node.Path)
+                .Where(path => all || path.StartsWith(prefix, StringComparison.Ordinal)),
+        ]);
         return ErrorCode.Ok;
     }
 
@@ -146,9 +149,10 @@ internal sealed class ReadHandler(DataTree tree, WatchBook watches)
 
             int start = reply.Length;
             MultiHeader.WriteResult(reply, op);
-            ErrorCode error = op == OpCode.GetData
-                ? GetData(ref reader, caller, reply, mayWatch: false)
-                : GetChildren(ref reader, caller, reply, withStat: false, mayWatch: false);
+            ErrorCode error =
+                op == OpCode.GetData
+                    ? GetData(ref reader, caller, reply, mayWatch: false)
+                    : GetChildren(ref reader, caller, reply, withStat: false, mayWatch: false);
             if (error != ErrorCode.Ok)
             {
                 reply.Rewind(start);
@@ -163,7 +167,9 @@ internal sealed class ReadHandler(DataTree tree, WatchBook watches)
     private ErrorCode Find(string path, Permissions wanted, ClientConnection caller, out TreeNode? node)
     {
         node = tree.Find(path);
-        return node is null ? ErrorCode.NoNode : AccessRules.Allows(node.Acl, wanted, caller.Identities) ? ErrorCode.Ok : ErrorCode.NoAuth;
+        return node is null ? ErrorCode.NoNode
+            : AccessRules.Allows(node.Acl, wanted, caller.Identities) ? ErrorCode.Ok
+            : ErrorCode.NoAuth;
     }
 
     /// <summary>Without recursion: a path may have a thousand segments.</summary>

@@ -105,6 +105,8 @@ internal sealed class SessionBook(NodeOptions options, byte[] secret, TimeProvid
         return hasMore;
     }
 
-    private TimeSpan Granted(int timeoutMs) => TimeSpan.FromMilliseconds(
-        Math.Clamp(timeoutMs, options.MinSessionTimeout.TotalMilliseconds, options.MaxSessionTimeout.TotalMilliseconds));
+    private TimeSpan Granted(int timeoutMs) =>
+        TimeSpan.FromMilliseconds(
+            Math.Clamp(timeoutMs, options.MinSessionTimeout.TotalMilliseconds, options.MaxSessionTimeout.TotalMilliseconds)
+        );
 }

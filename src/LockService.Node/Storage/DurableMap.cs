@@ -43,7 +43,11 @@ internal sealed class DurableMap : IDisposable
     internal static DurableMap Open(string directory, long maxBytes)
     {
         PrivateFiles.CreateDirectory(directory);
-        return new DurableMap(new MapTables(Path.Combine(directory, FileName)), new DiskReserve(Path.Combine(directory, "reserve")), maxBytes);
+        return new DurableMap(
+            new MapTables(Path.Combine(directory, FileName)),
+            new DiskReserve(Path.Combine(directory, "reserve")),
+            maxBytes
+        );
     }
 
     /// <summary>Everything that was committed, each key once, by rising keys. To be read once, before the first <see cref="Commit"/>.</summary>
@@ -68,7 +72,9 @@ internal sealed class DurableMap : IDisposable
                 Fold();
                 if (_isFull)
                 {
-                    throw new StoreFullException($"There is no room for more: the limit is {_maxBytes} bytes, {Size} are taken, or the disk is full.");
+                    throw new StoreFullException(
+                        $"There is no room for more: the limit is {_maxBytes} bytes, {Size} are taken, or the disk is full."
+                    );
                 }
             }
 

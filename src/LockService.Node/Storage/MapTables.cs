@@ -33,13 +33,15 @@ internal sealed class MapTables : IDisposable
         try
         {
             // The lock is taken by the first statement that reads, and kept. On macOS only a full flush reaches the disk.
-            _file.Execute($"""
+            _file.Execute(
+                $"""
                 PRAGMA locking_mode = EXCLUSIVE;
                 PRAGMA journal_mode = WAL;
                 PRAGMA synchronous = FULL;
                 PRAGMA fullfsync = ON;
                 PRAGMA wal_autocheckpoint = {LogPages};
-                """);
+                """
+            );
             Create(path);
 
             // A batch that a killed process wrote and did not flush is read here, and would be lost if the machine crashed now. This flushes it.
@@ -169,13 +171,15 @@ internal sealed class MapTables : IDisposable
 
         if (version == 0)
         {
-            _file.Execute($"""
+            _file.Execute(
+                $"""
                 BEGIN;
                 CREATE TABLE record (key INTEGER PRIMARY KEY, value BLOB NOT NULL);
                 CREATE TABLE journal (number INTEGER PRIMARY KEY, piece BLOB NOT NULL);
                 PRAGMA user_version = {Version};
                 COMMIT;
-                """);
+                """
+            );
         }
     }
 }

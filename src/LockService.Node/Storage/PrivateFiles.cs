@@ -30,7 +30,12 @@ internal static class PrivateFiles
     /// <exception cref="IOException">There is one, or the disk has no room.</exception>
     internal static FileStream Create(string path, long size = 0)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, PreallocationSize = size };
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            PreallocationSize = size,
+        };
         if (!OperatingSystem.IsWindows())
         {
             options.UnixCreateMode = OwnersFile;
@@ -54,5 +59,6 @@ internal static class PrivateFiles
     }
 
     /// <summary>Whether others than the owner can do anything in a directory.</summary>
-    internal static bool IsOpenToOthers(string directory) => !OperatingSystem.IsWindows() && (File.GetUnixFileMode(directory) & ~OwnersDirectory) != 0;
+    internal static bool IsOpenToOthers(string directory) =>
+        !OperatingSystem.IsWindows() && (File.GetUnixFileMode(directory) & ~OwnersDirectory) != 0;
 }

@@ -33,7 +33,9 @@ internal sealed class SqliteFile : IDisposable
         {
             _connection.Dispose();
             string failure = $"{path} cannot be opened: {sqlite3_errstr(result).utf8_to_string()}.";
-            throw result is SQLITE_CANTOPEN or SQLITE_READONLY or SQLITE_PERM ? new UnauthorizedAccessException(failure) : new IOException(failure);
+            throw result is SQLITE_CANTOPEN or SQLITE_READONLY or SQLITE_PERM
+                ? new UnauthorizedAccessException(failure)
+                : new IOException(failure);
         }
 
         _begin = Prepare("BEGIN");
@@ -122,7 +124,9 @@ internal sealed class SqliteFile : IDisposable
             case SQLITE_FULL:
                 throw new StoreFullException($"The disk of {_path} is full.");
             case SQLITE_BUSY:
-                throw new IOException($"The directory {Path.GetDirectoryName(_path)} is in use by another process. Stop that, or take another directory.");
+                throw new IOException(
+                    $"The directory {Path.GetDirectoryName(_path)} is in use by another process. Stop that, or take another directory."
+                );
             case SQLITE_CORRUPT or SQLITE_NOTADB:
                 throw new InvalidDataException($"{_path} is damaged: {sqlite3_errstr(result).utf8_to_string()}.");
             default:

@@ -167,7 +167,16 @@ internal class TreeStore(DurableMap? map) : IDisposable
             TreeNode parent = tree.Find(path.AsSpan(0, path.LastIndexOf('/')))!;
             bool isConfig = path == "/zookeeper/config";
             IReadOnlyList<Acl> acl = isConfig ? [new Acl(Permissions.Read, "world", "anyone")] : Acl.Open;
-            tree.Touch(tree.Load(new TreeNode(key, path, parent) { Data = [], Acl = acl, AclVersion = isConfig ? -1 : 0 }));
+            tree.Touch(
+                tree.Load(
+                    new TreeNode(key, path, parent)
+                    {
+                        Data = [],
+                        Acl = acl,
+                        AclVersion = isConfig ? -1 : 0,
+                    }
+                )
+            );
         }
     }
 
@@ -211,9 +220,19 @@ internal class TreeStore(DurableMap? map) : IDisposable
         TreeNode? parent = path == "/" ? null : tree.Find(path.AsSpan(0, path.LastIndexOf('/')));
         byte[]? data = reader.ReadNullableBuffer();
         IReadOnlyList<Acl> acl = reader.ReadBool() ? Acl.Open : reader.ReadAcl();
-        (long created, long modified, long children, long createdAt, long modifiedAt) =
-            (reader.ReadLong(), reader.ReadLong(), reader.ReadLong(), reader.ReadLong(), reader.ReadLong());
-        (int version, int aclVersion, int creations, var kind) = (reader.ReadInt(), reader.ReadInt(), reader.ReadInt(), (NodeKind)reader.ReadInt());
+        (long created, long modified, long children, long createdAt, long modifiedAt) = (
+            reader.ReadLong(),
+            reader.ReadLong(),
+            reader.ReadLong(),
+            reader.ReadLong(),
+            reader.ReadLong()
+        );
+        (int version, int aclVersion, int creations, var kind) = (
+            reader.ReadInt(),
+            reader.ReadInt(),
+            reader.ReadInt(),
+            (NodeKind)reader.ReadInt()
+        );
         return new TreeNode(key, path, parent)
         {
             Data = data,

@@ -45,10 +45,14 @@ internal sealed class DataTree
     internal IEnumerable<TreeNode> ParentsFirst => _nodes.Values.OrderBy(node => node.Key);
 
     /// <summary>Null if there is no such node. An empty path is the root, as it is for ZooKeeper.</summary>
-    internal TreeNode? Find(ReadOnlySpan<char> path) => path.IsEmpty ? Root : _byText.TryGetValue(path, out TreeNode? node) ? node : null;
+    internal TreeNode? Find(ReadOnlySpan<char> path) =>
+        path.IsEmpty ? Root
+        : _byText.TryGetValue(path, out TreeNode? node) ? node
+        : null;
 
     /// <summary>The ephemeral nodes of a session.</summary>
-    internal IReadOnlyCollection<TreeNode> EphemeralsOf(long session) => _ephemerals.TryGetValue(session, out HashSet<TreeNode>? nodes) ? nodes : [];
+    internal IReadOnlyCollection<TreeNode> EphemeralsOf(long session) =>
+        _ephemerals.TryGetValue(session, out HashSet<TreeNode>? nodes) ? nodes : [];
 
     /// <summary>Adds a node as the store has it. Its parent must be there.</summary>
     internal TreeNode Load(TreeNode node)
@@ -71,7 +75,16 @@ internal sealed class DataTree
     /// <summary>Is called when all nodes are loaded.</summary>
     internal void Loaded() => _sums.CountAll();
 
-    internal TreeNode Create(TreeNode parent, string path, byte[]? data, IReadOnlyList<Acl> acl, NodeKind kind, long owner, long zxid, long now)
+    internal TreeNode Create(
+        TreeNode parent,
+        string path,
+        byte[]? data,
+        IReadOnlyList<Acl> acl,
+        NodeKind kind,
+        long owner,
+        long zxid,
+        long now
+    )
     {
         var node = new TreeNode(++_lastKey, path, parent)
         {

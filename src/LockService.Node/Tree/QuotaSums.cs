@@ -91,7 +91,9 @@ internal sealed class QuotaSums(DataTree tree)
 
     /// <summary>The path about which a node says something; null if it is no such node.</summary>
     private static string? OwnerOf(string path, string name) =>
-        path.StartsWith(Quotas, StringComparison.Ordinal) && path.EndsWith(name, StringComparison.Ordinal) && path.Length > Quotas.Length + name.Length
+        path.StartsWith(Quotas, StringComparison.Ordinal)
+        && path.EndsWith(name, StringComparison.Ordinal)
+        && path.Length > Quotas.Length + name.Length
             ? path[Quotas.Length..^name.Length]
             : null;
 

@@ -80,18 +80,20 @@ internal sealed class TreeNode(long key, string path, TreeNode? parent)
     internal long Bytes => BytesOf(Path, Data);
 
     /// <summary>As clients see it: deletions of children count too, and they are creations without a child.</summary>
-    internal Stat Stat => new(
-        CreatedZxid,
-        ModifiedZxid,
-        CreatedAt,
-        ModifiedAt,
-        Version,
-        unchecked((Creations * 2) - ChildCount),
-        AclVersion,
-        Kind == NodeKind.Ephemeral ? Owner : 0,
-        Data?.Length ?? 0,
-        ChildCount,
-        ChildrenZxid);
+    internal Stat Stat =>
+        new(
+            CreatedZxid,
+            ModifiedZxid,
+            CreatedAt,
+            ModifiedAt,
+            Version,
+            unchecked((Creations * 2) - ChildCount),
+            AclVersion,
+            Kind == NodeKind.Ephemeral ? Owner : 0,
+            Data?.Length ?? 0,
+            ChildCount,
+            ChildrenZxid
+        );
 
     /// <summary>See <see cref="Bytes"/>.</summary>
     internal static long BytesOf(string path, byte[]? data) => 250 + (2 * path.Length) + (data?.Length ?? 0);

@@ -42,7 +42,8 @@ internal sealed class WatchTable
     }
 
     internal bool Has(string path, ClientConnection connection, WatchModes modes) =>
-        _watchers.TryGetValue(path, out Dictionary<ClientConnection, WatchModes>? watchers) && (watchers.GetValueOrDefault(connection) & modes) != 0;
+        _watchers.TryGetValue(path, out Dictionary<ClientConnection, WatchModes>? watchers)
+        && (watchers.GetValueOrDefault(connection) & modes) != 0;
 
     /// <returns>Whether there was such a watch.</returns>
     internal bool Remove(string path, ClientConnection connection, WatchModes modes)
@@ -83,7 +84,7 @@ internal sealed class WatchTable
             }
         }
 
-        for (ReadOnlySpan<char> above = path; _recursive > 0 && above.Length > 1;)
+        for (ReadOnlySpan<char> above = path; _recursive > 0 && above.Length > 1; )
         {
             int slash = above.LastIndexOf('/');
             above = slash == 0 ? "/" : above[..slash];
@@ -94,7 +95,13 @@ internal sealed class WatchTable
         }
     }
 
-    private void Set(string path, Dictionary<ClientConnection, WatchModes> watchers, ClientConnection connection, WatchModes before, WatchModes after)
+    private void Set(
+        string path,
+        Dictionary<ClientConnection, WatchModes> watchers,
+        ClientConnection connection,
+        WatchModes before,
+        WatchModes after
+    )
     {
         _recursive += Convert.ToInt32(after.HasFlag(WatchModes.Recursive)) - Convert.ToInt32(before.HasFlag(WatchModes.Recursive));
         if (after != WatchModes.None)

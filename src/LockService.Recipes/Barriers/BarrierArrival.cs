@@ -38,7 +38,8 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
     private string? _generation;
 
     /// <summary>Never negative: timers refuse that, and take -1 ms for ever.</summary>
-    private TimeSpan Left => options.Wait - services.Clock.GetElapsedTime(_arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    private TimeSpan Left =>
+        options.Wait - services.Clock.GetElapsedTime(_arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
     internal async Task<ArriveResult> RunAsync(Deadline deadline, CancellationToken cancellation)
     {
@@ -132,7 +133,8 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
         _there.Add(place);
         while (true)
         {
-            DocumentAnswer<BarrierStep> answer = await ChangeAsync(document => Arrive(document, place), deadline, record, cancellation).ConfigureAwait(false);
+            DocumentAnswer<BarrierStep> answer = await ChangeAsync(document => Arrive(document, place), deadline, record, cancellation)
+                .ConfigureAwait(false);
             if (answer.Outcome.State != ParticipantState.Doubtful)
             {
                 return (client, answer.Outcome, answer.Zxid);
@@ -154,7 +156,11 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
             return Unchanged(ParticipantState.Over, seen);
         }
 
-        if (seen.Callers.Any(caller => !_there.Contains(caller.Place) && !_gone.Contains(caller.Place) && !services.Presence.IsThere(caller.Place)))
+        if (
+            seen.Callers.Any(caller =>
+                !_there.Contains(caller.Place) && !_gone.Contains(caller.Place) && !services.Presence.IsThere(caller.Place)
+            )
+        )
         {
             return Unchanged(ParticipantState.Doubtful, seen);
         }
@@ -171,7 +177,10 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
             return Unchanged(ParticipantState.NameTaken, present);
         }
 
-        if (own.Record is not null && present.Callers.Any(caller => caller.Record == own.Record && !caller.Fingerprint.AsSpan().SequenceEqual(own.Fingerprint)))
+        if (
+            own.Record is not null
+            && present.Callers.Any(caller => caller.Record == own.Record && !caller.Fingerprint.AsSpan().SequenceEqual(own.Fingerprint))
+        )
         {
             return Unchanged(ParticipantState.KeyTaken, present);
         }
@@ -183,11 +192,16 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
 
         BarrierDocument now = present.With(options.Parties, options.Participant, options.Principal, options.Data.ToArray(), own);
         return now.Attendants.Count == options.Parties
-            ? new(true, now.Next(), new BarrierStep(ParticipantState.Through, now)) { EndsWrite = true, Besides = unit => services.Endings.AddTo(unit, barrier, now, _id) }
+                ? new(true, now.Next(), new BarrierStep(ParticipantState.Through, now))
+                {
+                    EndsWrite = true,
+                    Besides = unit => services.Endings.AddTo(unit, barrier, now, _id),
+                }
             : options.Wait == TimeSpan.Zero ? Unchanged(IsRepeatedIn(present) ? ParticipantState.Repeated : ParticipantState.Missing, now)
             : new(true, now, new BarrierStep(ParticipantState.Waiting, now)) { IsProvisional = true };
 
-        Applied<BarrierDocument?, BarrierStep> Unchanged(ParticipantState state, BarrierDocument shown) => new(false, document.Content, new BarrierStep(state, shown));
+        Applied<BarrierDocument?, BarrierStep> Unchanged(ParticipantState state, BarrierDocument shown) =>
+            new(false, document.Content, new BarrierStep(state, shown));
     }
 
     /// <summary>Whether the same request waits there for another caller. As long as it may go through, no caller may be told that it did not.</summary>
@@ -196,9 +210,10 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
 
     private static string RecordOf(KeyedRequest key) => $"{key.Shard}/{key.Digest}";
 
-    private Participant NewCaller(string place) => options.Key is not { } key
-        ? new Participant(_id, place)
-        : new Participant(_id, place) { Record = RecordOf(key), Fingerprint = key.Fingerprint.ToArray() };
+    private Participant NewCaller(string place) =>
+        options.Key is not { } key
+            ? new Participant(_id, place)
+            : new Participant(_id, place) { Record = RecordOf(key), Fingerprint = key.Fingerprint.ToArray() };
 
     /// <returns>What became of the generation; null if the session ended first.</returns>
     private async Task<GenerationEnd?> WaitAsync(ZooKeeperClient client, CancellationToken cancellation)
@@ -230,9 +245,16 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
         try
         {
             Deadline deadline = services.Lanes.NewDeadline();
-            BarrierStep step = (await ChangeAsync(document => Leave(document, isForced: false), deadline, null, CancellationToken.None).ConfigureAwait(false)).Outcome;
-            if (step.State == ParticipantState.Over && _generation is not null
-                && await services.Endings.FindAsync(barrier, _generation, deadline).ConfigureAwait(false) is { } ending && ending.BarrierDocument.Has(_id))
+            BarrierStep step = (
+                await ChangeAsync(document => Leave(document, isForced: false), deadline, null, CancellationToken.None)
+                    .ConfigureAwait(false)
+            ).Outcome;
+            if (
+                step.State == ParticipantState.Over
+                && _generation is not null
+                && await services.Endings.FindAsync(barrier, _generation, deadline).ConfigureAwait(false) is { } ending
+                && ending.BarrierDocument.Has(_id)
+            )
             {
                 return Told(ending);
             }
@@ -259,7 +281,8 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
         {
             try
             {
-                await ChangeAsync(document => Leave(document, isForced: true), services.Lanes.NewDeadline(), null, CancellationToken.None).ConfigureAwait(false);
+                await ChangeAsync(document => Leave(document, isForced: true), services.Lanes.NewDeadline(), null, CancellationToken.None)
+                    .ConfigureAwait(false);
                 return;
             }
             catch (CoordinationException) when (services.Draining.IsCancellationRequested)
@@ -278,17 +301,30 @@ internal sealed class BarrierArrival(BarrierServices services, string barrier, A
     {
         BarrierDocument seen = document.Content ?? BarrierDocument.New();
         return seen.Has(_id)
-            ? new(true, seen.Without(caller => caller.Id == _id), new BarrierStep(IsRepeatedIn(seen) ? ParticipantState.Repeated : ParticipantState.Missing, seen))
+            ? new(
+                true,
+                seen.Without(caller => caller.Id == _id),
+                new BarrierStep(IsRepeatedIn(seen) ? ParticipantState.Repeated : ParticipantState.Missing, seen)
+            )
             : new(isForced, seen, new BarrierStep(ParticipantState.Over, seen));
     }
 
     private Task<DocumentAnswer<BarrierStep>> ChangeAsync(
-        Func<DocumentNode<BarrierDocument?>, Applied<BarrierDocument?, BarrierStep>> apply, Deadline deadline, OutcomeRecord? proof, CancellationToken cancellation) =>
-        services.Documents.ChangeAsync(barrier, new DocumentChange<BarrierDocument?, BarrierStep>(apply, endsWrite: false, deadline, proof), cancellation);
+        Func<DocumentNode<BarrierDocument?>, Applied<BarrierDocument?, BarrierStep>> apply,
+        Deadline deadline,
+        OutcomeRecord? proof,
+        CancellationToken cancellation
+    ) =>
+        services.Documents.ChangeAsync(
+            barrier,
+            new DocumentChange<BarrierDocument?, BarrierStep>(apply, endsWrite: false, deadline, proof),
+            cancellation
+        );
 
-    private ArriveResult Told(GenerationEnd ending) => ending.BarrierDocument.IsBroken
-        ? new ArriveResult.Incomplete(ending.BarrierDocument.Names, options.Parties)
-        : new ArriveResult.Through(BarrierGeneration.Of(barrier, ending));
+    private ArriveResult Told(GenerationEnd ending) =>
+        ending.BarrierDocument.IsBroken
+            ? new ArriveResult.Incomplete(ending.BarrierDocument.Names, options.Parties)
+            : new ArriveResult.Through(BarrierGeneration.Of(barrier, ending));
 
     private async Task<ArriveResult> MissingAsync(BarrierDocument seen)
     {

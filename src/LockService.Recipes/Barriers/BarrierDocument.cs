@@ -49,13 +49,18 @@ internal sealed record BarrierDocument(string Life, long Turn)
     }
 
     /// <summary>Without some callers. A participant for whom nobody waits any more has left.</summary>
-    internal BarrierDocument Without(Func<Participant, bool> gone) => !Callers.Any(gone) ? this : this with
-    {
-        Attendants =
-        [
-            .. Attendants.Select(one => one with { Callers = [.. one.Callers.Where(caller => !gone(caller))] }).Where(one => one.Callers.Count > 0),
-        ],
-    };
+    internal BarrierDocument Without(Func<Participant, bool> gone) =>
+        !Callers.Any(gone)
+            ? this
+            : this with
+            {
+                Attendants =
+                [
+                    .. Attendants
+                        .Select(one => one with { Callers = [.. one.Callers.Where(caller => !gone(caller))] })
+                        .Where(one => one.Callers.Count > 0),
+                ],
+            };
 
     internal Attendant? Find(string participant) => Attendants.FirstOrDefault(one => one.Participant == participant);
 
@@ -64,7 +69,8 @@ internal sealed record BarrierDocument(string Life, long Turn)
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, BarrierDocumentJson.Default.BarrierDocument);
 
     /// <returns>Null if the data is something else.</returns>
-    internal static BarrierDocument? Parse(ReadOnlyMemory<byte> data) => StoredJson.Parse(data, BarrierDocumentJson.Default.BarrierDocument);
+    internal static BarrierDocument? Parse(ReadOnlyMemory<byte> data) =>
+        StoredJson.Parse(data, BarrierDocumentJson.Default.BarrierDocument);
 }
 
 /// <summary>A participant who is there.</summary>
@@ -116,7 +122,8 @@ internal readonly record struct BarrierStep(string Generation)
 
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, BarrierDocumentJson.Default.BarrierStep);
 
-    internal static BarrierStep Parse(ReadOnlyMemory<byte> json) => JsonSerializer.Deserialize(json.Span, BarrierDocumentJson.Default.BarrierStep);
+    internal static BarrierStep Parse(ReadOnlyMemory<byte> json) =>
+        JsonSerializer.Deserialize(json.Span, BarrierDocumentJson.Default.BarrierStep);
 }
 
 /// <summary>Where a caller is after a step.</summary>
@@ -153,7 +160,10 @@ internal enum ParticipantState
     Crowded,
 }
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault
+)]
 [JsonSerializable(typeof(BarrierDocument))]
 [JsonSerializable(typeof(BarrierStep))]
 internal sealed partial class BarrierDocumentJson : JsonSerializerContext;

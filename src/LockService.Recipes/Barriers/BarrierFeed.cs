@@ -22,7 +22,11 @@ internal sealed class BarrierFeed(BarrierServices services, string barrier, stri
 
     protected override void Reset(IReadOnlyDictionary<string, NodeData> nodes) => _told = Present(nodes);
 
-    protected override async Task ReadBesidesAsync(ZooKeeperClient client, IReadOnlyDictionary<string, NodeData> nodes, CancellationToken cancellation)
+    protected override async Task ReadBesidesAsync(
+        ZooKeeperClient client,
+        IReadOnlyDictionary<string, NodeData> nodes,
+        CancellationToken cancellation
+    )
     {
         if (Present(nodes) is { } present)
         {
@@ -30,7 +34,8 @@ internal sealed class BarrierFeed(BarrierServices services, string barrier, stri
             long first = _told?.Life == present.Life ? _told.Turn : 0;
             int missed = (int)Math.Clamp(present.Turn - first, 0, MaxMissed + 1);
             IEnumerable<string> ids = Enumerable.Range(0, missed).Select(i => BarrierDocument.IdOf(present.Life, first + i));
-            _endings = missed > MaxMissed ? [null] : await services.Endings.FindAsync(client, barrier, ids, cancellation).ConfigureAwait(false);
+            _endings =
+                missed > MaxMissed ? [null] : await services.Endings.FindAsync(client, barrier, ids, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -46,10 +51,12 @@ internal sealed class BarrierFeed(BarrierServices services, string barrier, stri
             }
 
             TellAttendants(ending.BarrierDocument);
-            Log.Append(new BarrierEvent(ending.BarrierDocument.IsBroken ? BarrierEventType.Broken : BarrierEventType.Opened, barrier)
-            {
-                Generation = BarrierGeneration.Of(barrier, ending),
-            });
+            Log.Append(
+                new BarrierEvent(ending.BarrierDocument.IsBroken ? BarrierEventType.Broken : BarrierEventType.Opened, barrier)
+                {
+                    Generation = BarrierGeneration.Of(barrier, ending),
+                }
+            );
             _told = ending.BarrierDocument.Next();
         }
 

@@ -67,12 +67,17 @@ public sealed class Barriers
             options.Key,
             async (record, deadline) =>
             {
-                using WaiterSeats.Seats seat = _services.Draining.IsCancellationRequested ? throw new DrainingException() : _services.Seats.Take(1);
+                using WaiterSeats.Seats seat = _services.Draining.IsCancellationRequested
+                    ? throw new DrainingException()
+                    : _services.Seats.Take(1);
                 return await new BarrierArrival(_services, name, options, record).RunAsync(deadline, cancellation).ConfigureAwait(false);
             },
-            async (outcome, deadline) => await _services.Endings.FindAsync(name, BarrierStep.Parse(outcome.Json).Generation, deadline).ConfigureAwait(false) is { } ending
-                ? (new ArriveResult.Through(BarrierGeneration.Of(name, ending)), true)
-                : throw new EffectUnknownException("The request was let through, but so long ago that nobody knows with whom."));
+            async (outcome, deadline) =>
+                await _services.Endings.FindAsync(name, BarrierStep.Parse(outcome.Json).Generation, deadline).ConfigureAwait(false)
+                    is { } ending
+                    ? (new ArriveResult.Through(BarrierGeneration.Of(name, ending)), true)
+                    : throw new EffectUnknownException("The request was let through, but so long ago that nobody knows with whom.")
+        );
     }
 
     /// <summary>Sends all away who wait; the next generation begins. Goes on after the caller has left.</summary>
@@ -105,11 +110,17 @@ public sealed class Barriers
                 return true;
 
                 // Under a key it is recorded even if nobody is there: its repetition must not end the wait of those who come later.
-                Applied<BarrierDocument?, BarrierStep> End(DocumentNode<BarrierDocument?> document) => document.Content?.Without(caller => gone.Contains(caller.Place)) is { IsEmpty: false } seen
-                    ? new(true, seen.Next(), new BarrierStep(seen.Id)) { EndsWrite = true, Besides = unit => _services.Endings.AddTo(unit, name, end(seen)) }
-                    : new(record is not null, document.Content, default);
+                Applied<BarrierDocument?, BarrierStep> End(DocumentNode<BarrierDocument?> document) =>
+                    document.Content?.Without(caller => gone.Contains(caller.Place)) is { IsEmpty: false } seen
+                        ? new(true, seen.Next(), new BarrierStep(seen.Id))
+                        {
+                            EndsWrite = true,
+                            Besides = unit => _services.Endings.AddTo(unit, name, end(seen)),
+                        }
+                        : new(record is not null, document.Content, default);
             },
-            _ => true);
+            _ => true
+        );
     }
 
     /// <summary>Reads who is there. Reflects every change acknowledged before the call.</summary>
@@ -123,9 +134,12 @@ public sealed class Barriers
         }
 
         Deadline deadline = _services.Lanes.NewDeadline();
-        GenerationEnd? last = document.Turn == 0
-            ? null
-            : await _services.Endings.FindAsync(name, BarrierDocument.IdOf(document.Life, document.Turn - 1), deadline).ConfigureAwait(false);
+        GenerationEnd? last =
+            document.Turn == 0
+                ? null
+                : await _services
+                    .Endings.FindAsync(name, BarrierDocument.IdOf(document.Life, document.Turn - 1), deadline)
+                    .ConfigureAwait(false);
         return BarrierState.Of(name, await _services.WithoutGoneAsync(document, deadline).ConfigureAwait(false), last?.Zxid);
     }
 
@@ -138,12 +152,15 @@ public sealed class Barriers
     /// <exception cref="StoreUnavailableException">They could not be read in time.</exception>
     public async Task<Page<BarrierState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellation)
     {
-        (var items, string? next) = await _services.Documents.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
+        (var items, string? next) = await _services
+            .Documents.ListAsync(new ListPage(prefix, after, limit), cancellation)
+            .ConfigureAwait(false);
         IReadOnlySet<string> places = await _services.Presence.LookAsync(_services.Lanes.NewDeadline()).ConfigureAwait(false);
-        IEnumerable<BarrierState> states = from item in items
-                                           let present = item.Document.Content!.Without(caller => !places.Contains(caller.Place))
-                                           where !present.IsEmpty
-                                           select BarrierState.Of(item.Name, present, null);
+        IEnumerable<BarrierState> states =
+            from item in items
+            let present = item.Document.Content!.Without(caller => !places.Contains(caller.Place))
+            where !present.IsEmpty
+            select BarrierState.Of(item.Name, present, null);
         return new Page<BarrierState>([.. states], next);
     }
 
@@ -161,15 +178,18 @@ public sealed class Barriers
             _services,
             await _feeds.ListenAsync(path, () => new BarrierFeed(_services, name, path), cancellation).ConfigureAwait(false),
             async token => new BarrierEvent(BarrierEventType.Resync, name) { State = await GetAsync(name, token).ConfigureAwait(false) },
-            lastEventId);
+            lastEventId
+        );
     }
 
     /// <summary>Crosses out those whose instances have died while nobody came, and deletes what barriers leave behind that are used no more.</summary>
     internal async Task SweepAsync(CancellationToken cancellation)
     {
-        for (string? after = ""; after is not null;)
+        for (string? after = ""; after is not null; )
         {
-            (var items, after) = await _services.Documents.ListAsync(new ListPage("", after, ListPage.MaxLimit), cancellation).ConfigureAwait(false);
+            (var items, after) = await _services
+                .Documents.ListAsync(new ListPage("", after, ListPage.MaxLimit), cancellation)
+                .ConfigureAwait(false);
             IReadOnlySet<string> places = await _services.Presence.LookAsync(_services.Lanes.NewDeadline()).ConfigureAwait(false);
             foreach ((string name, DocumentNode<BarrierDocument?> document) in items)
             {
@@ -177,7 +197,11 @@ public sealed class Barriers
                 if (gone.Count > 0)
                 {
                     var change = new DocumentChange<BarrierDocument?, BarrierStep>(
-                        seen => new(true, seen.Content?.Without(caller => gone.Contains(caller.Place)), default), endsWrite: false, _services.Lanes.NewDeadline(), null);
+                        seen => new(true, seen.Content?.Without(caller => gone.Contains(caller.Place)), default),
+                        endsWrite: false,
+                        _services.Lanes.NewDeadline(),
+                        null
+                    );
                     await _services.Documents.ChangeAsync(name, change, cancellation).ConfigureAwait(false);
                 }
             }
@@ -240,9 +264,7 @@ public sealed record ArriveOptions
 /// <summary>The answer to an arrival: <see cref="Through"/>, <see cref="Incomplete"/> or <see cref="OtherParties"/>.</summary>
 public abstract record ArriveResult
 {
-    private ArriveResult()
-    {
-    }
+    private ArriveResult() { }
 
     /// <summary>All are there, and go on.</summary>
     /// <param name="Generation">Who.</param>

@@ -38,12 +38,22 @@ internal sealed class Endings(RecipeServices services)
     /// <param name="last">The caller who brings that about, and has a record of its own; null if there is none.</param>
     internal void AddTo(AtomicWrite unit, string barrier, BarrierDocument ended, string? last = null)
     {
-        BarrierDocument told = ended with { Attendants = [.. ended.Attendants.Select(one => one with { Callers = [.. one.Callers.Select(caller => new Participant(caller.Id, ""))] })] };
+        BarrierDocument told = ended with
+        {
+            Attendants =
+            [
+                .. ended.Attendants.Select(one => one with { Callers = [.. one.Callers.Select(caller => new Participant(caller.Id, ""))] }),
+            ],
+        };
         unit.Create(PathOf(barrier, ended.Id), told.ToBytes(), CreateMode.Persistent);
         if (!ended.IsBroken)
         {
             byte[] outcome = new BarrierStep(ended.Id).ToBytes();
-            foreach (Participant caller in ended.Callers.Where(caller => caller.Record is not null && caller.Id != last).DistinctBy(caller => caller.Record))
+            foreach (
+                Participant caller in ended
+                    .Callers.Where(caller => caller.Record is not null && caller.Id != last)
+                    .DistinctBy(caller => caller.Record)
+            )
             {
                 unit.Create($"{_records}/{caller.Record}", (byte[])[.. caller.Fingerprint!, .. outcome], CreateMode.Persistent);
             }
@@ -53,13 +63,29 @@ internal sealed class Endings(RecipeServices services)
     /// <summary>Reads what became of a generation. Sees every change acknowledged before the call.</summary>
     /// <returns>Null if it has not ended, or is forgotten.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
-    internal Task<GenerationEnd?> FindAsync(string barrier, string id, Deadline deadline) => services.Store.ReadAsync(
-        async (client, token) => GenerationEnd.Of((await services.Reads.GetDataAsync(client, [PathOf(barrier, id)], latest: true, token).ConfigureAwait(false))[0]),
-        deadline);
+    internal Task<GenerationEnd?> FindAsync(string barrier, string id, Deadline deadline) =>
+        services.Store.ReadAsync(
+            async (client, token) =>
+                GenerationEnd.Of(
+                    (await services.Reads.GetDataAsync(client, [PathOf(barrier, id)], latest: true, token).ConfigureAwait(false))[0]
+                ),
+            deadline
+        );
 
     /// <summary>Reads several generations in a row, from a session that has heard of their ends.</summary>
-    internal async Task<GenerationEnd?[]> FindAsync(ZooKeeperClient client, string barrier, IEnumerable<string> ids, CancellationToken cancellation) =>
-        [.. (await services.Reads.GetDataAsync(client, [.. ids.Select(id => PathOf(barrier, id))], latest: false, cancellation).ConfigureAwait(false)).Select(GenerationEnd.Of)];
+    internal async Task<GenerationEnd?[]> FindAsync(
+        ZooKeeperClient client,
+        string barrier,
+        IEnumerable<string> ids,
+        CancellationToken cancellation
+    ) =>
+        [
+            .. (
+                await services
+                    .Reads.GetDataAsync(client, [.. ids.Select(id => PathOf(barrier, id))], latest: false, cancellation)
+                    .ConfigureAwait(false)
+            ).Select(GenerationEnd.Of),
+        ];
 
     /// <summary>Waits until a generation has ended.</summary>
     /// <returns>Null if the session ended first.</returns>
@@ -123,8 +149,10 @@ internal sealed class Endings(RecipeServices services)
                     await change.WaitAsync(s_lookAgain, services.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
 
-                if ((seen.Value is not null || seen.Watch.Changed.IsCompleted)
-                    && GenerationEnd.Of(await client.GetDataAsync(path).ConfigureAwait(false)) is { } ending)
+                if (
+                    (seen.Value is not null || seen.Watch.Changed.IsCompleted)
+                    && GenerationEnd.Of(await client.GetDataAsync(path).ConfigureAwait(false)) is { } ending
+                )
                 {
                     watching.Ended.TrySetResult(ending);
                 }
@@ -146,7 +174,8 @@ internal sealed class Endings(RecipeServices services)
     private string PathOf(string barrier, string id) => $"{ShardOf(barrier)}/{id}";
 
     /// <summary>One for each barrier, so that it has to be made only once.</summary>
-    private string ShardOf(string barrier) => $"{_records}/{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(barrier)))[..3]}";
+    private string ShardOf(string barrier) =>
+        $"{_records}/{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(barrier)))[..3]}";
 
     /// <summary>Callers who wait for one generation.</summary>
     private sealed class Watching

@@ -19,15 +19,35 @@ internal sealed record BoundContender(string Binding, string Prefix, string? Pat
 
     internal static bool IsBinding(string path) => NameOf(path)[0] == Mark;
 
-    internal static async Task<BoundContender[]> ReadAsync(SharedReads reads, ZooKeeperClient client, IReadOnlyList<string> bindings, CancellationToken cancellation)
+    internal static async Task<BoundContender[]> ReadAsync(
+        SharedReads reads,
+        ZooKeeperClient client,
+        IReadOnlyList<string> bindings,
+        CancellationToken cancellation
+    )
     {
         NodeData?[] nodes = await reads.GetDataAsync(client, bindings, latest: false, cancellation).ConfigureAwait(false);
-        (string Binding, string Prefix)[] bound = [.. bindings.Zip(nodes).Where(one => one.Second is not null).Select(one => (one.First, Encoding.UTF8.GetString(one.Second!.Data.Span)))];
-        DirectoryListing?[] locks = await reads.ListAsync(client, [.. bound.Select(one => FolderOf(one.Prefix))], latest: false, cancellation).ConfigureAwait(false);
+        (string Binding, string Prefix)[] bound =
+        [
+            .. bindings
+                .Zip(nodes)
+                .Where(one => one.Second is not null)
+                .Select(one => (one.First, Encoding.UTF8.GetString(one.Second!.Data.Span))),
+        ];
+        DirectoryListing?[] locks = await reads
+            .ListAsync(client, [.. bound.Select(one => FolderOf(one.Prefix))], latest: false, cancellation)
+            .ConfigureAwait(false);
         return
         [
-            .. bound.Zip(locks, (one, contenders) => new BoundContender(one.Binding, one.Prefix, contenders?.Names
-                .Select(name => $"{FolderOf(one.Prefix)}/{name}").FirstOrDefault(path => path.StartsWith(one.Prefix, StringComparison.Ordinal)))),
+            .. bound.Zip(locks, (one, contenders) =>
+                new BoundContender(
+                    one.Binding,
+                    one.Prefix,
+                    contenders
+                        ?.Names.Select(name => $"{FolderOf(one.Prefix)}/{name}")
+                        .FirstOrDefault(path => path.StartsWith(one.Prefix, StringComparison.Ordinal))
+                )
+            ),
         ];
     }
 
@@ -41,7 +61,8 @@ internal sealed record BoundContender(string Binding, string Prefix, string? Pat
     }
 
     /// <summary>Has the contender go with the lock delay behind the lease instead: native clients wait for that, too.</summary>
-    internal void AddTo(AtomicWrite unit, string delay) => unit.Create(BindingOf(delay, FolderOf(Prefix)), Encoding.UTF8.GetBytes(Prefix), CreateMode.Persistent);
+    internal void AddTo(AtomicWrite unit, string delay) =>
+        unit.Create(BindingOf(delay, FolderOf(Prefix)), Encoding.UTF8.GetBytes(Prefix), CreateMode.Persistent);
 
     private static string FolderOf(string path) => path[..path.LastIndexOf('/')];
 

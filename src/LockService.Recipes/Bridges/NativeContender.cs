@@ -31,17 +31,22 @@ internal sealed record NativeContender(string Name, LockMode Mode, int Sequence)
     /// <param name="lease">The name of the lease's node.</param>
     /// <param name="recipe">Who has to find it.</param>
     /// <param name="mode">How the lease shares the lock. Only one recipe can say that so that all its users see it.</param>
-    internal static string PrefixOf(string lease, NativeRecipe recipe, LockMode mode) => IdOf(lease) + recipe switch
-    {
-        NativeRecipe.Kazoo => "__lock__",
-        NativeRecipe.InterProcessMutex => "lock-",
-        _ => mode == LockMode.Shared ? SharedTag : "__WRIT__",
-    };
+    internal static string PrefixOf(string lease, NativeRecipe recipe, LockMode mode) =>
+        IdOf(lease)
+        + recipe switch
+        {
+            NativeRecipe.Kazoo => "__lock__",
+            NativeRecipe.InterProcessMutex => "lock-",
+            _ => mode == LockMode.Shared ? SharedTag : "__WRIT__",
+        };
 
     /// <summary>Parses a child's name; null if it is no contender, which has a number of ten digits at its end.</summary>
     internal static NativeContender? Parse(string name)
     {
-        if (name.Length < SequenceLength || !long.TryParse(name.AsSpan(^SequenceLength..), NumberStyles.None, CultureInfo.InvariantCulture, out long digits))
+        if (
+            name.Length < SequenceLength
+            || !long.TryParse(name.AsSpan(^SequenceLength..), NumberStyles.None, CultureInfo.InvariantCulture, out long digits)
+        )
         {
             return null;
         }
@@ -56,5 +61,6 @@ internal sealed record NativeContender(string Name, LockMode Mode, int Sequence)
     internal bool IsNearOverflow => Sequence is < 0 or > int.MaxValue - (1 << 24);
 
     /// <summary>Whether this contender must wait while the other one is there.</summary>
-    internal bool IsBlockedBy(NativeContender other) => other.Sequence < Sequence && (Mode == LockMode.Exclusive || other.Mode == LockMode.Exclusive);
+    internal bool IsBlockedBy(NativeContender other) =>
+        other.Sequence < Sequence && (Mode == LockMode.Exclusive || other.Mode == LockMode.Exclusive);
 }

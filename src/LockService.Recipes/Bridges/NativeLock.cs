@@ -46,7 +46,9 @@ internal sealed class NativeLock(RecipeServices services, Bridge bridge, string 
                 throw new StoreUnavailableException($"ZooKeeper refuses the contender of a lock: {result.Error}.");
             }
 
-            await services.Store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _path, default, token, CreateMode.Container), deadline).ConfigureAwait(false);
+            await services
+                .Store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _path, default, token, CreateMode.Container), deadline)
+                .ConfigureAwait(false);
         }
     }
 
@@ -58,15 +60,18 @@ internal sealed class NativeLock(RecipeServices services, Bridge bridge, string 
         NativeContender own = Array.Find(all, one => one.Name.StartsWith(contender, StringComparison.Ordinal))
             ?? throw new StoreUnavailableException("The place in a queue was lost.");
         return Array.Exists(all, one => one.IsNearOverflow)
-            ? throw new StoreUnavailableException($"ZooKeeper runs out of sequence numbers in {_path}. They begin anew when that node is removed.")
+            ? throw new StoreUnavailableException(
+                $"ZooKeeper runs out of sequence numbers in {_path}. They begin anew when that node is removed."
+            )
             : Array.FindLast(all, own.IsBlockedBy);
     }
 
     /// <summary>Waits until a contender has gone, or the time is over.</summary>
     internal async Task WaitAsync(NativeContender blocker, TimeSpan time, CancellationToken stop)
     {
-        Watched<Stat?> seen = await services.Store.ReadAsync(
-            (client, token) => client.WatchExistsAsync($"{_path}/{blocker.Name}", token), services.Lanes.NewDeadline()).ConfigureAwait(false);
+        Watched<Stat?> seen = await services
+            .Store.ReadAsync((client, token) => client.WatchExistsAsync($"{_path}/{blocker.Name}", token), services.Lanes.NewDeadline())
+            .ConfigureAwait(false);
         using Watch watch = seen.Watch;
         if (seen.Value is not null)
         {
@@ -81,17 +86,35 @@ internal sealed class NativeLock(RecipeServices services, Bridge bridge, string 
     internal async Task<LockState> DescribeAsync(LockState state, IEnumerable<string> leases, CancellationToken cancellation)
     {
         NativeContender[] all = await ListAsync(cancellation).ConfigureAwait(false);
-        NodeData?[] nodes = await services.Store.ReadAsync(
-            (client, token) => services.Reads.GetDataAsync(client, [.. all.Take(MaxDescribed).Select(one => $"{_path}/{one.Name}")], latest: false, token), cancellation).ConfigureAwait(false);
+        NodeData?[] nodes = await services
+            .Store.ReadAsync(
+                (client, token) =>
+                    services.Reads.GetDataAsync(
+                        client,
+                        [.. all.Take(MaxDescribed).Select(one => $"{_path}/{one.Name}")],
+                        latest: false,
+                        token
+                    ),
+                cancellation
+            )
+            .ConfigureAwait(false);
         var leased = leases.Zip(state.Holders).ToDictionary(one => NativeContender.IdOf(one.First), one => one.Second);
         List<LockHolder> holders = [];
         List<LockHolder> waiting = [];
         foreach ((NativeContender contender, NodeData? node) in all.Zip(nodes))
         {
             // A persistent one without a lease stands for a lock delay.
-            LockHolder? who = leased.Remove(contender.Id, out LockHolder? ours) ? ours
-                : node is { Stat.EphemeralOwner: not 0 } ? new LockHolder(
-                    Encoding.UTF8.GetString(node.Data.Span), contender.Mode, FencingToken: 0, DateTimeOffset.FromUnixTimeMilliseconds(node.Stat.CreatedAt), Remaining: null, s_noMetadata)
+            LockHolder? who =
+                leased.Remove(contender.Id, out LockHolder? ours) ? ours
+                : node is { Stat.EphemeralOwner: not 0 }
+                    ? new LockHolder(
+                        Encoding.UTF8.GetString(node.Data.Span),
+                        contender.Mode,
+                        FencingToken: 0,
+                        DateTimeOffset.FromUnixTimeMilliseconds(node.Stat.CreatedAt),
+                        Remaining: null,
+                        s_noMetadata
+                    )
                 : null;
             if (who is not null)
             {
@@ -107,7 +130,9 @@ internal sealed class NativeLock(RecipeServices services, Bridge bridge, string 
             Holders = holders,
             Waiters =
             [
-                .. waiting.Select((one, i) => new LockWaiter(i + 1, one.Owner, one.Mode, now > one.AcquiredAt ? now - one.AcquiredAt : TimeSpan.Zero)),
+                .. waiting.Select(
+                    (one, i) => new LockWaiter(i + 1, one.Owner, one.Mode, now > one.AcquiredAt ? now - one.AcquiredAt : TimeSpan.Zero)
+                ),
                 .. state.Waiters.Select(one => one with { Position = one.Position + waiting.Count }),
             ],
             QueueLength = state.QueueLength + waiting.Count,
@@ -117,7 +142,9 @@ internal sealed class NativeLock(RecipeServices services, Bridge bridge, string 
     /// <summary>All contenders in their order, those included that came before the call.</summary>
     private async Task<NativeContender[]> ListAsync(CancellationToken cancellation)
     {
-        IReadOnlyList<string> names = await services.Store.ReadAsync((client, token) => services.Reads.GetNamesAsync(client, _path, token), cancellation).ConfigureAwait(false);
+        IReadOnlyList<string> names = await services
+            .Store.ReadAsync((client, token) => services.Reads.GetNamesAsync(client, _path, token), cancellation)
+            .ConfigureAwait(false);
         return [.. names.Select(NativeContender.Parse).OfType<NativeContender>().OrderBy(one => one.Sequence)];
     }
 }

@@ -101,12 +101,17 @@ internal sealed class BodyPieces
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="StoreUnavailableException">A piece could not be read in time, or the version was removed meanwhile.</exception>
     internal async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
-        StoredVersion version, ReadOnlyMemory<byte> forms, [EnumeratorCancellation] CancellationToken cancellation = default)
+        StoredVersion version,
+        ReadOnlyMemory<byte> forms,
+        [EnumeratorCancellation] CancellationToken cancellation = default
+    )
     {
         byte[] unpacked = new byte[PieceBytes];
         for (int i = 0; i < forms.Length; i++)
         {
-            ReadOnlyMemory<byte> piece = await _bodies.ReadAsync($"{version.Body}/{i}", version.PiecesBytes!.Value / forms.Length, ReadAsync, cancellation).ConfigureAwait(false)
+            ReadOnlyMemory<byte> piece = await _bodies
+                .ReadAsync($"{version.Body}/{i}", version.PiecesBytes!.Value / forms.Length, ReadAsync, cancellation)
+                .ConfigureAwait(false)
                 ?? throw new StoreUnavailableException("The version was removed while it was read.");
             int length = 0;
             if (forms.Span[i] == Brotli && !BrotliDecoder.TryDecompress(piece.Span, unpacked, out length))
@@ -125,8 +130,9 @@ internal sealed class BodyPieces
         var untaken = new Dictionary<string, long>();
         foreach (string[] names in (await _services.Store.GetNamesAsync(_path, cancellation).ConfigureAwait(false)).Chunk(Chunk))
         {
-            (Stat? Body, Stat? Pieces)[] states = await _services.Store.ReadAsync(
-                (client, token) => Task.WhenAll(names.Select(name => FindAsync(client, name, token))), cancellation).ConfigureAwait(false);
+            (Stat? Body, Stat? Pieces)[] states = await _services
+                .Store.ReadAsync((client, token) => Task.WhenAll(names.Select(name => FindAsync(client, name, token))), cancellation)
+                .ConfigureAwait(false);
             foreach ((string name, (Stat? body, Stat? pieces)) in names.Zip(states))
             {
                 long since = _untaken.GetValueOrDefault(name, now);
@@ -181,10 +187,16 @@ internal sealed class BodyPieces
         long admitted = await _services.Lanes.Budget.AdmitAsync(all, CancellationToken.None).ConfigureAwait(false);
         try
         {
-            await _services.Store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _path, default, token), CancellationToken.None).ConfigureAwait(false);
+            await _services
+                .Store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, _path, default, token), CancellationToken.None)
+                .ConfigureAwait(false);
             foreach (UnitOperation.Create node in all.Operations.Cast<UnitOperation.Create>())
             {
-                AtomicWrite one = new AtomicWrite(pieces.Directory) { IfAdding = UnitNeed.Admitted }.Create(node.Path, node.Data, node.Mode);
+                AtomicWrite one = new AtomicWrite(pieces.Directory) { IfAdding = UnitNeed.Admitted }.Create(
+                    node.Path,
+                    node.Data,
+                    node.Mode
+                );
                 CommitResult written = await _services.Lanes.CommitAsync(one, CancellationToken.None).ConfigureAwait(false);
                 if (!written.Committed)
                 {
@@ -208,9 +220,16 @@ internal sealed class BodyPieces
     private async Task RemoveIfUnusedAsync(string name, CancellationToken cancellation)
     {
         string directory = $"{_path}/{name}";
-        CommitResult closed = await _services.Lanes.CommitAsync(new AtomicWrite(directory).SetData(directory, default, 0), cancellation).ConfigureAwait(false);
-        if (closed.Error == ErrorCode.NoNode || await _services.Store.ReadAsync(
-            (client, token) => StoreCalls.GetLatestStatAsync(client, _bodies.PathOf(name), token), cancellation).ConfigureAwait(false) is not null)
+        CommitResult closed = await _services
+            .Lanes.CommitAsync(new AtomicWrite(directory).SetData(directory, default, 0), cancellation)
+            .ConfigureAwait(false);
+        if (
+            closed.Error == ErrorCode.NoNode
+            || await _services
+                .Store.ReadAsync((client, token) => StoreCalls.GetLatestStatAsync(client, _bodies.PathOf(name), token), cancellation)
+                .ConfigureAwait(false)
+                is not null
+        )
         {
             return;
         }
@@ -235,7 +254,8 @@ internal sealed class BodyPieces
                 await client.SyncAsync(path, token).ConfigureAwait(false);
                 return (await _services.Reads.GetBodiesAsync(client, [path], token).ConfigureAwait(false))[0]?.Data;
             },
-            CancellationToken.None);
+            CancellationToken.None
+        );
     }
 }
 

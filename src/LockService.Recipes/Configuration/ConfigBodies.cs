@@ -27,9 +27,11 @@ internal sealed class ConfigBodies(RecipeServices services, long maxBytes = 32 *
     internal static string NewName() => Chance.Hex(32);
 
     /// <summary>Makes the node above all bodies.</summary>
-    internal Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellation) => NodeTree.EnsureAsync(client, _path, default, cancellation);
+    internal Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellation) =>
+        NodeTree.EnsureAsync(client, _path, default, cancellation);
 
-    internal void AddCreation(AtomicWrite unit, string name, ReadOnlyMemory<byte> body) => unit.Create(PathOf(name), body, CreateMode.Persistent);
+    internal void AddCreation(AtomicWrite unit, string name, ReadOnlyMemory<byte> body) =>
+        unit.Create(PathOf(name), body, CreateMode.Persistent);
 
     internal void AddDeletion(AtomicWrite unit, string name) => unit.Delete(PathOf(name), -1);
 
@@ -48,7 +50,11 @@ internal sealed class ConfigBodies(RecipeServices services, long maxBytes = 32 *
     /// <param name="cancellation">Gives up.</param>
     /// <inheritdoc cref="ReadAsync(StoredVersion, CancellationToken)"/>
     internal async Task<ReadOnlyMemory<byte>?> ReadAsync(
-        string name, int bytes, Func<string, Task<ReadOnlyMemory<byte>?>> read, CancellationToken cancellation)
+        string name,
+        int bytes,
+        Func<string, Task<ReadOnlyMemory<byte>?>> read,
+        CancellationToken cancellation
+    )
     {
         LinkedListNode<KnownBody> known = Find(name, bytes, read);
         if (await known.Value.Reading.Value.WaitAsync(cancellation).ConfigureAwait(false) is { } body)
@@ -101,8 +107,12 @@ internal sealed class ConfigBodies(RecipeServices services, long maxBytes = 32 *
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>?> ReadAsync(string name) => (await services.Store.ReadAsync(
-        (client, token) => StoreCalls.GetLatestAsync(client, PathOf(name), token), CancellationToken.None).ConfigureAwait(false))?.Data;
+    private async Task<ReadOnlyMemory<byte>?> ReadAsync(string name) =>
+        (
+            await services
+                .Store.ReadAsync((client, token) => StoreCalls.GetLatestAsync(client, PathOf(name), token), CancellationToken.None)
+                .ConfigureAwait(false)
+        )?.Data;
 
     private sealed record KnownBody(string Name, long Bytes, Lazy<Task<ReadOnlyMemory<byte>?>> Reading);
 }

@@ -67,10 +67,15 @@ internal sealed class ConfigKey
     {
         // What both have is mostly the same objects. To compare their bodies would take as long as all the rest of a change.
         IReadOnlyList<StoredVersion> kept = other?.Versions ?? [];
-        return Versions.Where(one => !kept.Any(same => ReferenceEquals(same, one))).Select(one => one.Body).Distinct().Where(body => !kept.Any(same => same.Body == body));
+        return Versions
+            .Where(one => !kept.Any(same => ReferenceEquals(same, one)))
+            .Select(one => one.Body)
+            .Distinct()
+            .Where(body => !kept.Any(same => same.Body == body));
     }
 
-    private static StoredVersion Parse(ReadOnlyMemory<byte> line) => JsonSerializer.Deserialize(line.Span, StoredVersionJson.Default.StoredVersion)!;
+    private static StoredVersion Parse(ReadOnlyMemory<byte> line) =>
+        JsonSerializer.Deserialize(line.Span, StoredVersionJson.Default.StoredVersion)!;
 
     private static List<StoredVersion> ParseAll(ReadOnlyMemory<byte> lines)
     {
@@ -108,12 +113,23 @@ internal sealed class ConfigKey
 /// <param name="Comment">Why; null if nothing was said.</param>
 /// <param name="BoundTo">The holder whose lease takes the key along when it ends, while this is the newest version; null for none.</param>
 internal sealed record StoredVersion(
-    long Version, string Body, int Size, string ContentType, DateTimeOffset At, string By, string? Comment, string? BoundTo)
+    long Version,
+    string Body,
+    int Size,
+    string ContentType,
+    DateTimeOffset At,
+    string By,
+    string? Comment,
+    string? BoundTo
+)
 {
     /// <summary>What the pieces of the body take (<see cref="Recipes.BodyPieces"/>); null if it is in one node.</summary>
     public int? PiecesBytes { get; init; }
 }
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
 [JsonSerializable(typeof(StoredVersion))]
 internal sealed partial class StoredVersionJson : JsonSerializerContext;

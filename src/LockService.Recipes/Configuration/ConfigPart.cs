@@ -6,7 +6,8 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes;
 
 /// <summary>A configuration key that is changed, perhaps together with other resources; with its bodies.</summary>
-internal sealed class ConfigPart(DocumentParticipant<ConfigKey?, StoredVersion> key, ConfigBodies bodies, RecipeServices services) : TransactionParticipant(key.Resource)
+internal sealed class ConfigPart(DocumentParticipant<ConfigKey?, StoredVersion> key, ConfigBodies bodies, RecipeServices services)
+    : TransactionParticipant(key.Resource)
 {
     private readonly Dictionary<string, NewConfig> _new = [];
     private ConfigKey? _before;
@@ -20,8 +21,11 @@ internal sealed class ConfigPart(DocumentParticipant<ConfigKey?, StoredVersion> 
     internal bool IsBodyWanted { get; set; }
 
     /// <summary>The body of the newest version; null if there is none, or it is in pieces.</summary>
-    internal ReadOnlyMemory<byte>? NewestBody => key.Present.Content?.Newest.Body is not { } body ? null
-        : _new.TryGetValue(body, out NewConfig? put) ? put.Pieces is null ? put.Body : null
+    internal ReadOnlyMemory<byte>? NewestBody =>
+        key.Present.Content?.Newest.Body is not { } body ? null
+        : _new.TryGetValue(body, out NewConfig? put)
+            ? put.Pieces is null ? put.Body
+                : null
         : _bodyBefore;
 
     internal override IReadOnlyList<string> Nodes => key.Nodes;
@@ -38,7 +42,10 @@ internal sealed class ConfigPart(DocumentParticipant<ConfigKey?, StoredVersion> 
     {
         string body = value.Pieces?.Name ?? ConfigBodies.NewName();
         _new[body] = value;
-        var version = new StoredVersion(0, body, value.Body.Length, value.ContentType, default, value.By, value.Comment, null) { PiecesBytes = value.Pieces?.Bytes };
+        var version = new StoredVersion(0, body, value.Body.Length, value.ContentType, default, value.By, value.Comment, null)
+        {
+            PiecesBytes = value.Pieces?.Bytes,
+        };
         return Add(version, boundTo, value.ReplacesSameComment);
     }
 
@@ -46,7 +53,12 @@ internal sealed class ConfigPart(DocumentParticipant<ConfigKey?, StoredVersion> 
     internal StoredVersion Add(StoredVersion version, string? boundTo, bool replacesSameComment = false)
     {
         ConfigKey? present = key.Present.Content;
-        StoredVersion newest = version with { Version = (present?.Newest.Version ?? 0) + 1, At = services.Clock.GetUtcNow(), BoundTo = boundTo };
+        StoredVersion newest = version with
+        {
+            Version = (present?.Newest.Version ?? 0) + 1,
+            At = services.Clock.GetUtcNow(),
+            BoundTo = boundTo,
+        };
         key.Apply(_ => new(true, ConfigKey.With(present, newest, replacesSameComment), newest));
         return newest;
     }
@@ -91,9 +103,16 @@ internal sealed class ConfigPart(DocumentParticipant<ConfigKey?, StoredVersion> 
         _before = key.Present.Content;
         _new.Clear();
         // A holder that was deleted past the service took its bindings along, but not the keys.
-        _isBound = _before?.Newest.BoundTo is { } holder && await services.Store.ReadAsync(
-            (client, token) => client.ExistsAsync(BindingOf(holder), token), deadline).ConfigureAwait(false) is not null;
-        _bodyBefore = IsBodyWanted && _before is { Newest.PiecesBytes: null } ? await bodies.ReadAsync(_before.Newest, CancellationToken.None).ConfigureAwait(false) : null;
+        _isBound =
+            _before?.Newest.BoundTo is { } holder
+            && await services
+                .Store.ReadAsync((client, token) => client.ExistsAsync(BindingOf(holder), token), deadline)
+                .ConfigureAwait(false)
+                is not null;
+        _bodyBefore =
+            IsBodyWanted && _before is { Newest.PiecesBytes: null }
+                ? await bodies.ReadAsync(_before.Newest, CancellationToken.None).ConfigureAwait(false)
+                : null;
     }
 
     internal override void AddTo(AtomicWrite unit)
@@ -110,7 +129,11 @@ internal sealed class ConfigPart(DocumentParticipant<ConfigKey?, StoredVersion> 
             unit.Create(BindingOf(boundTo), default, CreateMode.Persistent);
         }
 
-        foreach ((string name, NewConfig value) in _new.Where(one => key.Present.Content?.Versions.Any(version => version.Body == one.Key) == true))
+        foreach (
+            (string name, NewConfig value) in _new.Where(one =>
+                key.Present.Content?.Versions.Any(version => version.Body == one.Key) == true
+            )
+        )
         {
             bodies.AddCreation(unit, name, value.Pieces?.Forms ?? value.Body);
             value.Pieces?.AddUseTo(unit);

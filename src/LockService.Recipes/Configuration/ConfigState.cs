@@ -31,7 +31,16 @@ public sealed record NewConfig(ReadOnlyMemory<byte> Body, string ContentType, st
 /// <param name="Comment">Why; null if nothing was said.</param>
 /// <param name="BodyName">What no other body is called, of whatever key. A version that was made the newest one again has the body of the earlier one.</param>
 public sealed record ConfigState(
-    string Key, long Version, long Tag, int Size, string ContentType, DateTimeOffset ModifiedAt, string ModifiedBy, string? Comment, string BodyName);
+    string Key,
+    long Version,
+    long Tag,
+    int Size,
+    string ContentType,
+    DateTimeOffset ModifiedAt,
+    string ModifiedBy,
+    string? Comment,
+    string BodyName
+);
 
 /// <summary>A version of a configuration key, with its body.</summary>
 /// <param name="State">The version.</param>
@@ -48,9 +57,7 @@ public sealed record ConfigValue(ConfigState State, ReadOnlyMemory<byte>? Body)
 /// <summary>What became of a rollback.</summary>
 public abstract record RollBackResult
 {
-    private RollBackResult()
-    {
-    }
+    private RollBackResult() { }
 
     /// <summary>The version is the newest one.</summary>
     /// <param name="State">The key after it.</param>

@@ -83,18 +83,23 @@ public sealed class Configuration
         ArgumentNullException.ThrowIfNull(condition);
         RollBackResult? refusal = null;
         ConfigState? state = await ChangeAsync(
-            key,
-            value: null,
-            part =>
-            {
-                DocumentNode<ConfigKey?> present = part.Look();
-                StoredVersion? old = Find(present.Content, version);
-                refusal = present.Content is not null && !condition.HoldsFor(present) ? new RollBackResult.ConditionFailed()
-                    : old is null ? new RollBackResult.NotFound()
-                    : null;
-                return refusal is null ? part.Add(old! with { By = by, Comment = $"Version {version} again" }, present.Content!.Newest.BoundTo) : null;
-            },
-            request).ConfigureAwait(false);
+                key,
+                value: null,
+                part =>
+                {
+                    DocumentNode<ConfigKey?> present = part.Look();
+                    StoredVersion? old = Find(present.Content, version);
+                    refusal =
+                        present.Content is not null && !condition.HoldsFor(present) ? new RollBackResult.ConditionFailed()
+                        : old is null ? new RollBackResult.NotFound()
+                        : null;
+                    return refusal is null
+                        ? part.Add(old! with { By = by, Comment = $"Version {version} again" }, present.Content!.Newest.BoundTo)
+                        : null;
+                },
+                request
+            )
+            .ConfigureAwait(false);
         // A repetition may be refused on what is so now, and answered with what was done then.
         return state is null ? refusal! : new RollBackResult.Done(state);
     }
@@ -107,7 +112,9 @@ public sealed class Configuration
     {
         DocumentNode<ConfigKey?> present = await _keys.GetAsync(key, cancellation).ConfigureAwait(false);
         await _services.Shares.RequireRoomAsync(StoreAccount.Current, isNew: true).ConfigureAwait(false);
-        await _services.Lanes.Budget.RequireRoomAsync(present.Content?.Newest is { } newest ? newest.PiecesBytes ?? newest.Size : 0, cancellation).ConfigureAwait(false);
+        await _services
+            .Lanes.Budget.RequireRoomAsync(present.Content?.Newest is { } newest ? newest.PiecesBytes ?? newest.Size : 0, cancellation)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Removes a key and its history, on a condition.</summary>
@@ -121,20 +128,25 @@ public sealed class Configuration
             async (record, deadline) =>
             {
                 RemoveResult result = default;
-                await new MultiDocumentTransaction(_services, [part]).RunAsync(
-                    () =>
-                    {
-                        result = part.Look().Content is null ? RemoveResult.NotFound
-                            : condition.HoldsFor(part.Look()) ? RemoveResult.Removed
-                            : RemoveResult.ConditionFailed;
-                        part.Remove();
-                        return result == RemoveResult.Removed;
-                    },
-                    unit => record?.AddTo(unit, "{}"u8),
-                    deadline).ConfigureAwait(false);
+                await new MultiDocumentTransaction(_services, [part])
+                    .RunAsync(
+                        () =>
+                        {
+                            result =
+                                part.Look().Content is null ? RemoveResult.NotFound
+                                : condition.HoldsFor(part.Look()) ? RemoveResult.Removed
+                                : RemoveResult.ConditionFailed;
+                            part.Remove();
+                            return result == RemoveResult.Removed;
+                        },
+                        unit => record?.AddTo(unit, "{}"u8),
+                        deadline
+                    )
+                    .ConfigureAwait(false);
                 return result;
             },
-            _ => RemoveResult.Removed);
+            _ => RemoveResult.Removed
+        );
     }
 
     /// <summary>The key as a part of a change of several resources.</summary>
@@ -157,7 +169,13 @@ public sealed class Configuration
     /// <exception cref="WrongKindException">Something else is kept there.</exception>
     /// <exception cref="TooManyWaitersException">This instance serves as many listeners as it may.</exception>
     /// <exception cref="DrainingException">This instance is shutting down.</exception>
-    public async Task<ConfigValue?> GetAsync(string key, long? version, IReadOnlyList<long>? known, TimeSpan wait, CancellationToken cancellation)
+    public async Task<ConfigValue?> GetAsync(
+        string key,
+        long? version,
+        IReadOnlyList<long>? known,
+        TimeSpan wait,
+        CancellationToken cancellation
+    )
     {
         for (int look = 0; look < MaxLooks; look++)
         {
@@ -180,7 +198,9 @@ public sealed class Configuration
 
             if (await _bodies.ReadAsync(found, cancellation).ConfigureAwait(false) is { } body)
             {
-                return found.PiecesBytes is null ? new ConfigValue(state, body) : new ConfigValue(state, null) { Pieces = Pieces.ReadAsync(found, body, cancellation) };
+                return found.PiecesBytes is null
+                    ? new ConfigValue(state, body)
+                    : new ConfigValue(state, null) { Pieces = Pieces.ReadAsync(found, body, cancellation) };
             }
         }
 
@@ -207,21 +227,38 @@ public sealed class Configuration
     {
         for (int look = 0; look < MaxLooks; look++)
         {
-            (var items, string? next) = await _keys.ListMomentAsync(new ListPage(prefix, after, limit), withRemoved: false, cancellation).ConfigureAwait(false);
+            (var items, string? next) = await _keys
+                .ListMomentAsync(new ListPage(prefix, after, limit), withRemoved: false, cancellation)
+                .ConfigureAwait(false);
             if (!withBodies)
             {
                 return new Page<ConfigValue>([.. items.Select(item => new ConfigValue(StateOf(item.Name, item.Document)!, null))], next);
             }
 
             long bytes = 0;
-            var fitting = items.TakeWhile((item, i) => (bytes += item.Document.Content!.Newest is { PiecesBytes: null } one ? one.Size : 0) <= MaxPageBytes || i == 0).ToList();
+            var fitting = items
+                .TakeWhile(
+                    (item, i) =>
+                        (bytes += item.Document.Content!.Newest is { PiecesBytes: null } one ? one.Size : 0) <= MaxPageBytes || i == 0
+                )
+                .ToList();
             ReadOnlyMemory<byte>?[] bodies = await Task.WhenAll(
-                fitting.Select(item => _bodies.ReadAsync(item.Document.Content!.Newest, cancellation))).ConfigureAwait(false);
+                    fitting.Select(item => _bodies.ReadAsync(item.Document.Content!.Newest, cancellation))
+                )
+                .ConfigureAwait(false);
             if (Array.TrueForAll(bodies, body => body is not null))
             {
                 return new Page<ConfigValue>(
-                    [.. fitting.Zip(bodies, (item, body) => new ConfigValue(StateOf(item.Name, item.Document)!, item.Document.Content!.Newest.PiecesBytes is null ? body : null))],
-                    fitting.Count < items.Count ? fitting[^1].Name : next);
+                    [
+                        .. fitting.Zip(bodies, (item, body) =>
+                            new ConfigValue(
+                                StateOf(item.Name, item.Document)!,
+                                item.Document.Content!.Newest.PiecesBytes is null ? body : null
+                            )
+                        ),
+                    ],
+                    fitting.Count < items.Count ? fitting[^1].Name : next
+                );
             }
         }
 
@@ -235,7 +272,12 @@ public sealed class Configuration
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
     /// <exception cref="TooManyWaitersException">This instance serves as many streams as it may.</exception>
-    public async Task<Subscription<ConfigEvent>> ListenAsync(string prefix, Func<string, bool> mayRead, string? lastEventId, CancellationToken cancellation)
+    public async Task<Subscription<ConfigEvent>> ListenAsync(
+        string prefix,
+        Func<string, bool> mayRead,
+        string? lastEventId,
+        CancellationToken cancellation
+    )
     {
         // The feed may be behind the state that was read: what it tells then of earlier ones is not wanted.
         Dictionary<string, long> told = [];
@@ -244,13 +286,19 @@ public sealed class Configuration
             await _events.ListenAsync(_keys.Path, () => new ConfigFeed(_services, _keys.Path), cancellation).ConfigureAwait(false),
             async token =>
             {
-                IReadOnlyList<(string Name, DocumentNode<ConfigKey?> Document)> all = await ListAllAsync(prefix, token).ConfigureAwait(false);
+                IReadOnlyList<(string Name, DocumentNode<ConfigKey?> Document)> all = await ListAllAsync(prefix, token)
+                    .ConfigureAwait(false);
                 told = all.ToDictionary(one => one.Name, one => one.Document.Zxid!.Value);
-                return new ConfigEvent(ConfigEventType.Resync, "") { All = [.. all.Where(one => mayRead(one.Name)).Select(one => StateOf(one.Name, one.Document)).OfType<ConfigState>()] };
+                return new ConfigEvent(ConfigEventType.Resync, "")
+                {
+                    All = [.. all.Where(one => mayRead(one.Name)).Select(one => StateOf(one.Name, one.Document)).OfType<ConfigState>()],
+                };
             },
-            lastEventId)
+            lastEventId
+        )
         {
-            IsWanted = one => one.Key.StartsWith(prefix, StringComparison.Ordinal) && mayRead(one.Key) && one.Tag > told.GetValueOrDefault(one.Key),
+            IsWanted = one =>
+                one.Key.StartsWith(prefix, StringComparison.Ordinal) && mayRead(one.Key) && one.Tag > told.GetValueOrDefault(one.Key),
             EndsAtPresent = true,
         };
     }
@@ -272,17 +320,24 @@ public sealed class Configuration
     private static bool IsNews(DocumentNode<ConfigKey?> present, IReadOnlyList<long>? known) =>
         present.Content is null ? known is not null : known?.Contains(present.Zxid!.Value) != true;
 
-    private static StoredVersion? Find(ConfigKey? key, long? version) => version is null ? key?.Newest : key?.Versions.FirstOrDefault(one => one.Version == version);
+    private static StoredVersion? Find(ConfigKey? key, long? version) =>
+        version is null ? key?.Newest : key?.Versions.FirstOrDefault(one => one.Version == version);
 
     /// <returns>The key after the next change, or as it was when the time is over.</returns>
-    private async Task<DocumentNode<ConfigKey?>> WaitAsync(string key, DocumentNode<ConfigKey?> present, TimeSpan wait, CancellationToken cancellation)
+    private async Task<DocumentNode<ConfigKey?>> WaitAsync(
+        string key,
+        DocumentNode<ConfigKey?> present,
+        TimeSpan wait,
+        CancellationToken cancellation
+    )
     {
         using var limit = new CancellationTokenSource(wait, _services.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation, _services.Draining);
         try
         {
-            return await _keys.HearAsync(
-                _feeds, key, present.Zxid ?? 0, next => present.Content is not null || next.Content is not null, either.Token).ConfigureAwait(false);
+            return await _keys
+                .HearAsync(_feeds, key, present.Zxid ?? 0, next => present.Content is not null || next.Content is not null, either.Token)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -291,12 +346,17 @@ public sealed class Configuration
     }
 
     /// <returns>All keys that begin with the prefix, and those that were removed lately, without content.</returns>
-    private async Task<IReadOnlyList<(string Name, DocumentNode<ConfigKey?> Document)>> ListAllAsync(string prefix, CancellationToken cancellation)
+    private async Task<IReadOnlyList<(string Name, DocumentNode<ConfigKey?> Document)>> ListAllAsync(
+        string prefix,
+        CancellationToken cancellation
+    )
     {
         var all = new List<(string, DocumentNode<ConfigKey?>)>();
-        for (string? after = ""; after is not null;)
+        for (string? after = ""; after is not null; )
         {
-            (var items, after) = await _keys.ListMomentAsync(new ListPage(prefix, after, ListPage.MaxLimit), withRemoved: true, cancellation).ConfigureAwait(false);
+            (var items, after) = await _keys
+                .ListMomentAsync(new ListPage(prefix, after, ListPage.MaxLimit), withRemoved: true, cancellation)
+                .ConfigureAwait(false);
             all.AddRange(items);
         }
 
@@ -314,11 +374,13 @@ public sealed class Configuration
         return ChangeAsync(
             key,
             value,
-            part => !holder.IsHeld() ? throw new LeaseEndedException()
+            part =>
+                !holder.IsHeld() ? throw new LeaseEndedException()
                 : !condition.HoldsFor(part.Look()) ? null
                 : part.Put(value, holder.Bind(part)),
             request,
-            holder);
+            holder
+        );
     }
 
     /// <param name="key">The key.</param>
@@ -326,20 +388,36 @@ public sealed class Configuration
     /// <param name="change">Changes it, and tells the newest version; null if the change is refused.</param>
     /// <param name="request">Under which key the request may be repeated; null for none.</param>
     /// <param name="besides">What the change depends on besides.</param>
-    private Task<ConfigState?> ChangeAsync(string key, NewConfig? value, Func<ConfigPart, StoredVersion?> change, KeyedRequest? request, params TransactionParticipant[] besides)
+    private Task<ConfigState?> ChangeAsync(
+        string key,
+        NewConfig? value,
+        Func<ConfigPart, StoredVersion?> change,
+        KeyedRequest? request,
+        params TransactionParticipant[] besides
+    )
     {
         ConfigPart part = Borrow(key);
         return _services.Keyed.RunAsync(
             request,
             (record, deadline) => Pieces.RunAsync(value is null ? [] : [value], deadline, async until =>
-            {
-                StoredVersion? newest = null;
-                CommitResult? written = await new MultiDocumentTransaction(_services, [part, .. besides]).RunAsync(
-                    () => (newest = change(part)) is not null,
-                    unit => record?.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(newest!, StoredVersionJson.Default.StoredVersion)),
-                    until).ConfigureAwait(false);
-                return written is null ? null : StateOf(key, newest!, written.Zxid);
-            }),
-            outcome => StateOf(key, JsonSerializer.Deserialize(outcome.Json.Span, StoredVersionJson.Default.StoredVersion)!, outcome.Stat.CreatedZxid));
+                {
+                    StoredVersion? newest = null;
+                    CommitResult? written = await new MultiDocumentTransaction(_services, [part, .. besides])
+                        .RunAsync(
+                            () => (newest = change(part)) is not null,
+                            unit =>
+                                record?.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(newest!, StoredVersionJson.Default.StoredVersion)),
+                            until
+                        )
+                        .ConfigureAwait(false);
+                    return written is null ? null : StateOf(key, newest!, written.Zxid);
+                }),
+            outcome =>
+                StateOf(
+                    key,
+                    JsonSerializer.Deserialize(outcome.Json.Span, StoredVersionJson.Default.StoredVersion)!,
+                    outcome.Stat.CreatedZxid
+                )
+        );
     }
 }

@@ -8,9 +8,11 @@ namespace LockService.Recipes;
 /// <summary>Numbers as documents: decimal text, as kazoo's <c>Counter</c> writes it.</summary>
 internal static class CounterKind
 {
-    internal static DocumentKind<long?, CounterOutcome> Counters { get; } = new("counters", Read, Write, CounterOutcomeJson.Default.CounterOutcome);
+    internal static DocumentKind<long?, CounterOutcome> Counters { get; } =
+        new("counters", Read, Write, CounterOutcomeJson.Default.CounterOutcome);
 
-    internal static DocumentKind<long?, CounterOutcome> Fences { get; } = new("fences", Read, Write, CounterOutcomeJson.Default.CounterOutcome);
+    internal static DocumentKind<long?, CounterOutcome> Fences { get; } =
+        new("fences", Read, Write, CounterOutcomeJson.Default.CounterOutcome);
 
     private static long? Read(ReadOnlyMemory<byte> data) =>
         long.TryParse(data.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number) ? number : null;
@@ -24,6 +26,9 @@ internal static class CounterKind
 [method: JsonConstructor]
 internal readonly record struct CounterOutcome(long? Value, long? Previous);
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
 [JsonSerializable(typeof(CounterOutcome))]
 internal sealed partial class CounterOutcomeJson : JsonSerializerContext;

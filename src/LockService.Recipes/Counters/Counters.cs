@@ -50,7 +50,8 @@ public sealed class Counters
             endsWrite: false,
             answer => new IncrementResult(answer.Outcome.Value!.Value, answer.Outcome.Previous!.Value, answer.IsEffective),
             options.Key,
-            cancellation);
+            cancellation
+        );
     }
 
     /// <summary>Sets a counter to a value, creating it if it does not exist, on a condition. Happens once or not at all, like an increment.</summary>
@@ -61,7 +62,13 @@ public sealed class Counters
     /// <param name="cancellation">Stops waiting for the answer.</param>
     /// <returns>The counter after it; null if the condition did not hold and nothing was changed.</returns>
     /// <inheritdoc cref="IncrementAsync" path="/exception"/>
-    public Task<CounterState?> SetAsync(string name, long value, StateCondition condition, KeyedRequest? key, CancellationToken cancellation)
+    public Task<CounterState?> SetAsync(
+        string name,
+        long value,
+        StateCondition condition,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         ArgumentNullException.ThrowIfNull(condition);
         return _documents.ChangeAsync(
@@ -70,7 +77,8 @@ public sealed class Counters
             endsWrite: true,
             answer => answer.IsEffective ? StateOf(name, answer.Outcome.Value!.Value, answer.Zxid, answer.WrittenAtMs) : null,
             key,
-            cancellation);
+            cancellation
+        );
     }
 
     /// <summary>Removes a counter, on a condition. Happens once or not at all, like an increment.</summary>
@@ -86,11 +94,13 @@ public sealed class Counters
             name,
             counter => new(counter.Content is not null && condition.HoldsFor(counter), null, new CounterOutcome(null, counter.Content)),
             endsWrite: true,
-            answer => answer.IsEffective ? RemoveResult.Removed
+            answer =>
+                answer.IsEffective ? RemoveResult.Removed
                 : answer.Outcome.Previous is null ? RemoveResult.NotFound
                 : RemoveResult.ConditionFailed,
             key?.Ending(),
-            cancellation);
+            cancellation
+        );
     }
 
     /// <summary>Reads a counter. Linearizable.</summary>
@@ -118,15 +128,24 @@ public sealed class Counters
     /// <exception cref="TooManyWaitersException">This instance serves as many listeners as it may.</exception>
     /// <exception cref="DrainingException">This instance is shutting down.</exception>
     public Task<CounterState?> WaitAsync(
-        string name, long atLeast, long atMost, IReadOnlyList<long>? known, TimeSpan wait, CancellationToken cancellation) => _feeds.WaitUntilAsync(
-        _documents.PathOf(name),
-        () => new DocumentFeed(_services, _documents.PathOf(name)),
-        token => GetAsync(name, token),
-        counter => counter is null
-            ? known is { Count: > 0 }
-            : counter.Value >= atLeast && counter.Value <= atMost && known?.Contains(counter.Version) != true,
-        wait,
-        cancellation);
+        string name,
+        long atLeast,
+        long atMost,
+        IReadOnlyList<long>? known,
+        TimeSpan wait,
+        CancellationToken cancellation
+    ) =>
+        _feeds.WaitUntilAsync(
+            _documents.PathOf(name),
+            () => new DocumentFeed(_services, _documents.PathOf(name)),
+            token => GetAsync(name, token),
+            counter =>
+                counter is null
+                    ? known is { Count: > 0 }
+                    : counter.Value >= atLeast && counter.Value <= atMost && known?.Contains(counter.Version) != true,
+            wait,
+            cancellation
+        );
 
     /// <summary>
     /// Lists counters by name, in ordinal order. It contains every change acknowledged before the call; a page of counters is read in one

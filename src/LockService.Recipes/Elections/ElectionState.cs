@@ -8,12 +8,20 @@ namespace LockService.Recipes;
 /// <param name="Candidates">The first 100 that wait, in the order in which they will lead.</param>
 public sealed record ElectionState(string Name, ElectionLeader? Leader, IReadOnlyList<string> Candidates)
 {
-    internal static ElectionState Of(LockState state) => new(
-        state.Name,
-        state.Holders is [var leader, ..]
-            ? new ElectionLeader(leader.Owner, Encoding.UTF8.GetBytes(leader.Value ?? "null"), leader.FencingToken, leader.AcquiredAt, leader.Remaining)
-            : null,
-        [.. state.Waiters.Select(waiter => waiter.Owner)]);
+    internal static ElectionState Of(LockState state) =>
+        new(
+            state.Name,
+            state.Holders is [var leader, ..]
+                ? new ElectionLeader(
+                    leader.Owner,
+                    Encoding.UTF8.GetBytes(leader.Value ?? "null"),
+                    leader.FencingToken,
+                    leader.AcquiredAt,
+                    leader.Remaining
+                )
+                : null,
+            [.. state.Waiters.Select(waiter => waiter.Owner)]
+        );
 }
 
 /// <summary>A leader as all can see it.</summary>
@@ -56,12 +64,14 @@ public sealed record ElectionEvent(ElectionEventType Type, string Name) : Coordi
             LockEventType.Expired or LockEventType.Broken => ElectionEventType.Lost,
             _ => null,
         };
-        return type is not { } known ? null : new ElectionEvent(known, next.Name)
-        {
-            Candidate = next.Owner,
-            Value = next.Value is null ? default : Encoding.UTF8.GetBytes(next.Value),
-            Term = next.FencingToken,
-        };
+        return type is not { } known
+            ? null
+            : new ElectionEvent(known, next.Name)
+            {
+                Candidate = next.Owner,
+                Value = next.Value is null ? default : Encoding.UTF8.GetBytes(next.Value),
+                Term = next.FencingToken,
+            };
     }
 }
 

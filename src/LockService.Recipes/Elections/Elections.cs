@@ -63,7 +63,8 @@ public sealed class Elections
         return await _leases.AcquireAsync(name, LockMode.Exclusive, asked, cancellation).ConfigureAwait(false) switch
         {
             AcquireResult.Granted(var grant) => new CampaignResult.Elected(
-                await WithValueAsync(grant, asked.Key is { Replayed: true } ? null : asked.Value).ConfigureAwait(false)),
+                await WithValueAsync(grant, asked.Key is { Replayed: true } ? null : asked.Value).ConfigureAwait(false)
+            ),
             AcquireResult.Held held => new CampaignResult.NotElected(ElectionState.Of(held.States[0]).Leader, held.RetryAfter),
             _ => new CampaignResult.Ended(),
         };
@@ -80,7 +81,8 @@ public sealed class Elections
     public async Task<Leadership?> RenewAsync(string name, string leaseId, TimeSpan? ttl, KeyedRequest? key, CancellationToken cancellation)
     {
         LockGrant? grant = await _leases
-            .RenewAsync(_leases.Find(name, leaseId), new RenewTerms(ttl, MayShorten: true), key, cancellation).ConfigureAwait(false);
+            .RenewAsync(_leases.Find(name, leaseId), new RenewTerms(ttl, MayShorten: true), key, cancellation)
+            .ConfigureAwait(false);
         return grant is null ? null : await WithValueAsync(grant, value: null).ConfigureAwait(false);
     }
 
@@ -92,7 +94,13 @@ public sealed class Elections
     /// <param name="cancellation">Gives up waiting for the answer; the value may be changed all the same.</param>
     /// <returns>The lease, or null if it has ended, was given back, or never was: nothing was changed.</returns>
     /// <inheritdoc cref="Locks.RenewAsync" path="/exception"/>
-    public Task<Leadership?> ProclaimAsync(string name, string leaseId, ReadOnlyMemory<byte> value, KeyedRequest? key, CancellationToken cancellation)
+    public Task<Leadership?> ProclaimAsync(
+        string name,
+        string leaseId,
+        ReadOnlyMemory<byte> value,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         ThrowIfTooLarge(value);
         Lease? lease = _leases.Find(name, leaseId);
@@ -102,8 +110,16 @@ public sealed class Elections
             async (record, deadline) =>
             {
                 bool leads = false;
-                await (lease is null ? Task.CompletedTask : _services.ChangeOneAsync(
-                    lease.Resource, queue => (leads = queue.HolderOf(lease.Node) is not null) ? queue with { Value = text } : null, deadline, record)).ConfigureAwait(false);
+                await (
+                    lease is null
+                        ? Task.CompletedTask
+                        : _services.ChangeOneAsync(
+                            lease.Resource,
+                            queue => (leads = queue.HolderOf(lease.Node) is not null) ? queue with { Value = text } : null,
+                            deadline,
+                            record
+                        )
+                ).ConfigureAwait(false);
                 try
                 {
                     return leads && await ReadAsync(lease!).ConfigureAwait(false) is { } leading ? leading with { Value = value } : null;
@@ -118,7 +134,8 @@ public sealed class Elections
             {
                 Leadership? leading = lease is null ? null : await ReadAsync(lease).ConfigureAwait(false);
                 return (leading, leading is not null);
-            });
+            }
+        );
     }
 
     /// <summary>Ends the leader's lease. Goes on after the caller has left.</summary>
@@ -135,7 +152,11 @@ public sealed class Elections
         return _leases.ReleaseAsync(
             _leases.Find(name, leaseId),
             key,
-            successor is null ? null : queue => queue.Name(one => one.Lease.Owner == successor && one.Lease.Principal == principal, one => one.Lease.Owner == successor));
+            successor is null
+                ? null
+                : queue =>
+                    queue.Name(one => one.Lease.Owner == successor && one.Lease.Principal == principal, one => one.Lease.Owner == successor)
+        );
     }
 
     /// <summary>Ends the lease of the present leader, whoever it is, who learns it when they renew. The next candidate leads. Goes on after the caller has left.</summary>
@@ -159,7 +180,13 @@ public sealed class Elections
     {
         LeaseResource resource = _leases.Resource(name);
         return _feeds.WaitUntilAsync(
-            resource.Path, () => NewFeed(resource), token => GetAsync(name, token), state => state.Leader?.Term > after, wait, cancellation);
+            resource.Path,
+            () => NewFeed(resource),
+            token => GetAsync(name, token),
+            state => state.Leader?.Term > after,
+            wait,
+            cancellation
+        );
     }
 
     /// <summary>Lists elections that have a leader, by name, in ordinal order.</summary>
@@ -171,7 +198,8 @@ public sealed class Elections
     public async Task<Page<ElectionState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellation)
     {
         Page<LockState> page = await new LeaseListing(_services, LeaseKind.Election, withWaiters: true)
-            .ReadAsync(prefix, after, limit, cancellation).ConfigureAwait(false);
+            .ReadAsync(prefix, after, limit, cancellation)
+            .ConfigureAwait(false);
         return new Page<ElectionState>([.. page.Items.Select(ElectionState.Of)], page.Next);
     }
 
@@ -188,25 +216,36 @@ public sealed class Elections
             _services,
             await _feeds.ListenAsync(resource.Path, () => NewFeed(resource), cancellation).ConfigureAwait(false),
             async token => new ElectionEvent(ElectionEventType.Resync, name) { State = await GetAsync(name, token).ConfigureAwait(false) },
-            lastEventId);
+            lastEventId
+        );
     }
 
     private LeaseFeed<ElectionEvent> NewFeed(LeaseResource resource) => new(_services, resource, ElectionEvent.Of);
 
-    private static void ThrowIfTooLarge(ReadOnlyMemory<byte> value) => ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, MaxValueBytes, nameof(value));
+    private static void ThrowIfTooLarge(ReadOnlyMemory<byte> value) =>
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, MaxValueBytes, nameof(value));
 
     /// <summary>Renews the lease of a leader that comes again, and gives it another value.</summary>
     /// <returns>Null if it leads no more.</returns>
     private Task<LockGrant?> LeadOnAsync(Lease? lease, AcquireOptions asked) => _leases.GrantAsync(asked.Key, async (record, deadline) =>
-    {
-        bool leads = false;
-        await (lease is null ? Task.CompletedTask : _services.ChangeOneAsync(
-            lease.Resource, queue => (leads = queue.HolderOf(lease.Node) is not null) ? queue with { Value = asked.Value } : null, deadline)).ConfigureAwait(false);
-        return leads
-            ? await new Renewal(_services, lease!, new RenewTerms(asked.Ttl, MayShorten: false) { IsTakenAgain = true }, record).RunAsync(deadline, CancellationToken.None)
-                .AfterEffectAsync("The value was changed, but the lease could not be renewed.").ConfigureAwait(false)
-            : null;
-    });
+        {
+            bool leads = false;
+            await (
+                lease is null
+                    ? Task.CompletedTask
+                    : _services.ChangeOneAsync(
+                        lease.Resource,
+                        queue => (leads = queue.HolderOf(lease.Node) is not null) ? queue with { Value = asked.Value } : null,
+                        deadline
+                    )
+            ).ConfigureAwait(false);
+            return leads
+                ? await new Renewal(_services, lease!, new RenewTerms(asked.Ttl, MayShorten: false) { IsTakenAgain = true }, record)
+                    .RunAsync(deadline, CancellationToken.None)
+                    .AfterEffectAsync("The value was changed, but the lease could not be renewed.")
+                    .ConfigureAwait(false)
+                : null;
+        });
 
     /// <summary>The lease with its value, which is read unless it is known.</summary>
     private async Task<Leadership> WithValueAsync(LockGrant grant, string? value)
@@ -214,7 +253,8 @@ public sealed class Elections
         try
         {
             return value is not null ? Leadership.Of(grant, value)
-                : await ReadAsync(Lease.Parse(_services.Options.Root, grant.LeaseId)!).ConfigureAwait(false) is { } leading ? Leadership.Of(grant, Encoding.UTF8.GetString(leading.Value.Span))
+                : await ReadAsync(Lease.Parse(_services.Options.Root, grant.LeaseId)!).ConfigureAwait(false) is { } leading
+                    ? Leadership.Of(grant, Encoding.UTF8.GetString(leading.Value.Span))
                 : Leadership.Of(grant, value: null);
         }
         catch (StoreUnavailableException e)
@@ -227,7 +267,11 @@ public sealed class Elections
     /// <summary>The lease as it is; null if it has ended.</summary>
     private async Task<Leadership?> ReadAsync(Lease lease)
     {
-        if (await new LeaseReader(_services).FindAsync(lease, CancellationToken.None).ConfigureAwait(false) is not (var leader, { Held: var held }))
+        if (
+            await new LeaseReader(_services).FindAsync(lease, CancellationToken.None).ConfigureAwait(false)
+            is not
+            (var leader, { Held: var held })
+        )
         {
             return null;
         }
@@ -235,13 +279,17 @@ public sealed class Elections
         DateTimeOffset expiresAt = _services.Clock.GetUtcNow() + (leader.Remaining ?? TimeSpan.Zero);
         return Leadership.Of(
             lease.ToGrant(held.Record, held.Token, TimeSpan.FromMilliseconds(held.Record.TtlMs), TimeSpan.Zero, expiresAt),
-            await ReadValueAsync(lease).ConfigureAwait(false) ?? held.Record.Value);
+            await ReadValueAsync(lease).ConfigureAwait(false) ?? held.Record.Value
+        );
     }
 
     /// <summary>What a leader has proclaimed; null if that is what it came with.</summary>
     private async Task<string?> ReadValueAsync(Lease lease) =>
-        await _services.Of(LeaseKind.Election).ReadAsync(lease.Resource.Name, CancellationToken.None).ConfigureAwait(false) is { Value: var value } queue
-        && queue.HolderOf(lease.Node) is not null ? value : null;
+        await _services.Of(LeaseKind.Election).ReadAsync(lease.Resource.Name, CancellationToken.None).ConfigureAwait(false)
+            is { Value: var value } queue
+        && queue.HolderOf(lease.Node) is not null
+            ? value
+            : null;
 }
 
 /// <summary>What a campaign asks for.</summary>
@@ -283,9 +331,7 @@ public sealed record CampaignOptions
 /// <summary>The answer to a campaign: <see cref="Elected"/>, <see cref="NotElected"/> or <see cref="Ended"/>.</summary>
 public abstract record CampaignResult
 {
-    private CampaignResult()
-    {
-    }
+    private CampaignResult() { }
 
     /// <summary>The candidate leads.</summary>
     /// <param name="Leadership">The lease.</param>
@@ -311,16 +357,27 @@ public abstract record CampaignResult
 /// <param name="ElectedAt">Wall clock of the instance that granted it, for people to read.</param>
 /// <param name="ExpiresAt">Wall clock of this instance, for people to read.</param>
 public sealed record Leadership(
-    string Name, string Candidate, ReadOnlyMemory<byte> Value, long Term, string LeaseId, TimeSpan Ttl, TimeSpan Waited, DateTimeOffset ElectedAt, DateTimeOffset ExpiresAt)
+    string Name,
+    string Candidate,
+    ReadOnlyMemory<byte> Value,
+    long Term,
+    string LeaseId,
+    TimeSpan Ttl,
+    TimeSpan Waited,
+    DateTimeOffset ElectedAt,
+    DateTimeOffset ExpiresAt
+)
 {
-    internal static Leadership Of(LockGrant grant, string? value) => new(
-        grant.Name,
-        grant.Owner,
-        Encoding.UTF8.GetBytes(value ?? "null"),
-        grant.FencingToken,
-        grant.LeaseId,
-        grant.Ttl,
-        grant.Waited,
-        grant.AcquiredAt,
-        grant.ExpiresAt);
+    internal static Leadership Of(LockGrant grant, string? value) =>
+        new(
+            grant.Name,
+            grant.Owner,
+            Encoding.UTF8.GetBytes(value ?? "null"),
+            grant.FencingToken,
+            grant.LeaseId,
+            grant.Ttl,
+            grant.Waited,
+            grant.AcquiredAt,
+            grant.ExpiresAt
+        );
 }

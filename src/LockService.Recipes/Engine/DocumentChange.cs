@@ -14,8 +14,11 @@ namespace LockService.Recipes.Engine;
 /// <param name="deadline">By when its caller is answered.</param>
 /// <param name="record">What is created along with it; null for nothing.</param>
 internal sealed class DocumentChange<T, TOutcome>(
-    Func<DocumentNode<T>, Applied<T, TOutcome>> apply, bool endsWrite, Deadline deadline, OutcomeRecord? record)
-    : SharedCall<DocumentAnswer<TOutcome>>
+    Func<DocumentNode<T>, Applied<T, TOutcome>> apply,
+    bool endsWrite,
+    Deadline deadline,
+    OutcomeRecord? record
+) : SharedCall<DocumentAnswer<TOutcome>>
 {
     private Applied<T, TOutcome> _applied;
 

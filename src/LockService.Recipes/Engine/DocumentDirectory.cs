@@ -73,20 +73,36 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
         bool endsWrite,
         Func<DocumentAnswer<TOutcome>, TAnswer> answer,
         KeyedRequest? key,
-        CancellationToken cancellation)
+        CancellationToken cancellation
+    )
     {
         ResourceName.ThrowIfInvalid(name);
         cancellation.ThrowIfCancellationRequested();
         return services.Keyed.RunAsync(
             key,
-            async (record, deadline) => answer(await ChangeAsync(
-                name, new DocumentChange<T, TOutcome>(apply, endsWrite, deadline, record), cancellation).ConfigureAwait(false)),
-            outcome => answer(new DocumentAnswer<TOutcome>(
-                true, JsonSerializer.Deserialize(outcome.Json.Span, kind.Outcomes)!, outcome.Stat.CreatedZxid, outcome.Stat.CreatedAt)));
+            async (record, deadline) =>
+                answer(
+                    await ChangeAsync(name, new DocumentChange<T, TOutcome>(apply, endsWrite, deadline, record), cancellation)
+                        .ConfigureAwait(false)
+                ),
+            outcome =>
+                answer(
+                    new DocumentAnswer<TOutcome>(
+                        true,
+                        JsonSerializer.Deserialize(outcome.Json.Span, kind.Outcomes)!,
+                        outcome.Stat.CreatedZxid,
+                        outcome.Stat.CreatedAt
+                    )
+                )
+        );
     }
 
     /// <summary>The same for a change that is one step of a request, which takes care of its key and of the end of this instance itself.</summary>
-    internal async Task<DocumentAnswer<TOutcome>> ChangeAsync(string name, DocumentChange<T, TOutcome> change, CancellationToken cancellation)
+    internal async Task<DocumentAnswer<TOutcome>> ChangeAsync(
+        string name,
+        DocumentChange<T, TOutcome> change,
+        CancellationToken cancellation
+    )
     {
         try
         {
@@ -110,8 +126,16 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
     internal async Task<DocumentNode<T>> GetAsync(string name, CancellationToken cancellation)
     {
         ResourceName.ThrowIfInvalid(name);
-        return kind.Parse((await services.Store.ReadAsync(
-            (client, token) => services.Reads.GetDataAsync(client, [PathOf(name)], latest: true, token), cancellation).ConfigureAwait(false))[0]);
+        return kind.Parse(
+            (
+                await services
+                    .Store.ReadAsync(
+                        (client, token) => services.Reads.GetDataAsync(client, [PathOf(name)], latest: true, token),
+                        cancellation
+                    )
+                    .ConfigureAwait(false)
+            )[0]
+        );
     }
 
     /// <summary>
@@ -124,11 +148,17 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="TooManyWaitersException">There are as many listeners as there may be.</exception>
     internal async Task<DocumentNode<T>> HearAsync(
-        OpenFeeds<DocumentEvent> feeds, string name, long after, Func<DocumentNode<T>, bool> isWanted, CancellationToken cancellation)
+        OpenFeeds<DocumentEvent> feeds,
+        string name,
+        long after,
+        Func<DocumentNode<T>, bool> isWanted,
+        CancellationToken cancellation
+    )
     {
         string path = PathOf(name);
-        using OpenFeeds<DocumentEvent>.Listener listener =
-            await feeds.ListenAsync(path, () => new DocumentFeed(services, path), cancellation).ConfigureAwait(false);
+        using OpenFeeds<DocumentEvent>.Listener listener = await feeds
+            .ListenAsync(path, () => new DocumentFeed(services, path), cancellation)
+            .ConfigureAwait(false);
         var feed = (DocumentFeed)listener.Feed;
         while (true)
         {
@@ -143,22 +173,34 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
     }
 
     /// <summary>Reads the documents of a page: their names, then their nodes, as many in one request as are asked for.</summary>
-    internal Task<Page<(string Name, DocumentNode<T> Document)>> ListAsync(ListPage page, CancellationToken cancellation) => services.Store.ReadAsync(
-        (client, token) => page.ReadAsync(
-            services.Reads,
-            client,
-            _path,
-            names => names.Chunk(Math.Min(page.ReadAtOnce, kind.ReadAtOnce)).ToAsyncEnumerable().SelectMany((some, stop) => ReadAsync(client, some, stop)),
-            item => item.Name,
-            token),
-        cancellation);
+    internal Task<Page<(string Name, DocumentNode<T> Document)>> ListAsync(ListPage page, CancellationToken cancellation) =>
+        services.Store.ReadAsync(
+            (client, token) =>
+                page.ReadAsync(
+                    services.Reads,
+                    client,
+                    _path,
+                    names =>
+                        names
+                            .Chunk(Math.Min(page.ReadAtOnce, kind.ReadAtOnce))
+                            .ToAsyncEnumerable()
+                            .SelectMany((some, stop) => ReadAsync(client, some, stop)),
+                    item => item.Name,
+                    token
+                ),
+            cancellation
+        );
 
     /// <summary>The same, all as it was at one moment: names and nodes are read by one request, and again if the names are no longer those that were expected.</summary>
     /// <param name="page">The page.</param>
     /// <param name="withRemoved">Whether to tell also of removed ones, without content, as long as they have left something.</param>
     /// <param name="cancellation">Stops waiting for the answer.</param>
     /// <exception cref="StoreUnavailableException">They could not be read in time, or come and go too fast.</exception>
-    internal Task<Page<(string Name, DocumentNode<T> Document)>> ListMomentAsync(ListPage page, bool withRemoved, CancellationToken cancellation) =>
+    internal Task<Page<(string Name, DocumentNode<T> Document)>> ListMomentAsync(
+        ListPage page,
+        bool withRemoved,
+        CancellationToken cancellation
+    ) =>
         services.Store.ReadAsync(
             async (client, token) =>
             {
@@ -184,19 +226,30 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
 
                 throw new StoreUnavailableException($"The {kind.Name} come and go faster than they can be listed.");
             },
-            cancellation);
+            cancellation
+        );
 
     /// <summary>Reads all documents whose names are wanted, some at a time, in the order of their names.</summary>
     /// <param name="choose">Tells which names are wanted.</param>
     /// <param name="refused">Told which ones ZooKeeper does not let this instance read, and why.</param>
     /// <param name="cancellation">Gives up.</param>
     internal async IAsyncEnumerable<IEnumerable<(string Name, DocumentNode<T> Document)>> ReadAllAsync(
-        Func<IReadOnlyList<string>, IEnumerable<string>> choose, Action<string, ErrorCode> refused, [EnumeratorCancellation] CancellationToken cancellation)
+        Func<IReadOnlyList<string>, IEnumerable<string>> choose,
+        Action<string, ErrorCode> refused,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
-        foreach (string[] some in choose([.. (await services.Store.GetNamesAsync(_path, cancellation).ConfigureAwait(false)).Select(ResourceName.OfNode)])
-            .Order(StringComparer.Ordinal).Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce)))
+        foreach (
+            string[] some in choose([
+                    .. (await services.Store.GetNamesAsync(_path, cancellation).ConfigureAwait(false)).Select(ResourceName.OfNode),
+                ])
+                .Order(StringComparer.Ordinal)
+                .Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce))
+        )
         {
-            ReadBatchResult read = await services.Store.ReadAsync((client, token) => client.ReadAsync(BatchOf(some), token), cancellation).ConfigureAwait(false);
+            ReadBatchResult read = await services
+                .Store.ReadAsync((client, token) => client.ReadAsync(BatchOf(some), token), cancellation)
+                .ConfigureAwait(false);
             foreach ((int index, string name) in some.Index().Where(one => read.Error(one.Index) is not (ErrorCode.Ok or ErrorCode.NoNode)))
             {
                 refused(name, read.Error(index));
@@ -236,10 +289,17 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
     }
 
     /// <summary>Makes up for an earlier change whose caller has left; also while the instance shuts down.</summary>
-    internal Task MakeUpAsync(string name, Func<DocumentNode<T>, Applied<T, TOutcome>> apply) => ChangeAsync(
-        name,
-        new DocumentChange<T, TOutcome>(apply, endsWrite: false, Deadline.After(services.Options.StoreDeadline, services.Clock), record: null),
-        CancellationToken.None);
+    internal Task MakeUpAsync(string name, Func<DocumentNode<T>, Applied<T, TOutcome>> apply) =>
+        ChangeAsync(
+            name,
+            new DocumentChange<T, TOutcome>(
+                apply,
+                endsWrite: false,
+                Deadline.After(services.Options.StoreDeadline, services.Clock),
+                record: null
+            ),
+            CancellationToken.None
+        );
 
     /// <summary>Removes documents that say nothing any more, and deletes what removed ones left behind long enough ago.</summary>
     internal async Task SweepAsync(CancellationToken cancellation)
@@ -256,7 +316,11 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
             return;
         }
 
-        foreach (string[] names in (await services.Store.GetNamesAsync(_path, cancellation).ConfigureAwait(false)).Select(ResourceName.OfNode).Chunk(RemovedAtOnce))
+        foreach (
+            string[] names in (await services.Store.GetNamesAsync(_path, cancellation).ConfigureAwait(false))
+                .Select(ResourceName.OfNode)
+                .Chunk(RemovedAtOnce)
+        )
         {
             var over = new List<(string Name, int Version)>();
             foreach (string[] some in names.Chunk(Math.Min(SweptAtOnce, kind.ReadAtOnce)))
@@ -264,9 +328,15 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
                 // For the instance whose time is behind that of all others, too.
                 var apart = (long)SharedClock.MostApart.TotalMilliseconds;
                 (long now, long wall) = (services.Time.Now - apart, services.Time.WallMs - apart);
-                over.AddRange((await services.Store.ReadAsync((client, token) => ReadAsync(client, some, token).AsTask(), cancellation).ConfigureAwait(false))
-                    .Where(one => one.Document.CanBeTrusted && isOver(one.Document.Content, now, wall))
-                    .Select(one => (one.Name, one.Document.Version!.Value)));
+                over.AddRange(
+                    (
+                        await services
+                            .Store.ReadAsync((client, token) => ReadAsync(client, some, token).AsTask(), cancellation)
+                            .ConfigureAwait(false)
+                    )
+                        .Where(one => one.Document.CanBeTrusted && isOver(one.Document.Content, now, wall))
+                        .Select(one => (one.Name, one.Document.Version!.Value))
+                );
             }
 
             await RemoveAsync(over, cancellation).ConfigureAwait(false);
@@ -311,8 +381,10 @@ internal sealed class DocumentDirectory<T, TOutcome>(DocumentKind<T, TOutcome> k
     }
 
     private async ValueTask<IEnumerable<(string Name, DocumentNode<T> Document)>> ReadAsync(
-        ZooKeeperClient client, string[] names, CancellationToken cancellation) =>
-        Found(names, await client.ReadAsync(BatchOf(names), cancellation).ConfigureAwait(false), withRemoved: false);
+        ZooKeeperClient client,
+        string[] names,
+        CancellationToken cancellation
+    ) => Found(names, await client.ReadAsync(BatchOf(names), cancellation).ConfigureAwait(false), withRemoved: false);
 
     private ReadBatch BatchOf(string[] names) => names.Aggregate(new ReadBatch(), (batch, name) => batch.GetData(PathOf(name)));
 

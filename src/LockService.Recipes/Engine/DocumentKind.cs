@@ -14,7 +14,11 @@ namespace LockService.Recipes.Engine;
 /// <param name="Write">Writes a content that is not null; never as no data.</param>
 /// <param name="Outcomes">How outcomes are written.</param>
 internal sealed record DocumentKind<T, TOutcome>(
-    string Name, Func<ReadOnlyMemory<byte>, T> Read, Func<T, ReadOnlyMemory<byte>> Write, JsonTypeInfo<TOutcome> Outcomes)
+    string Name,
+    Func<ReadOnlyMemory<byte>, T> Read,
+    Func<T, ReadOnlyMemory<byte>> Write,
+    JsonTypeInfo<TOutcome> Outcomes
+)
 {
     /// <summary>Whether a content means that there is no document. Its node then goes when no instance can know it any more. Default: null does.</summary>
     internal Func<T, bool> IsVacant { get; init; } = static content => content is null;
@@ -58,7 +62,9 @@ internal sealed record DocumentKind<T, TOutcome>(
         }
         else
         {
-            _ = before.Version is { } version ? unit.SetData(path, Write(after), version) : unit.Create(path, Write(after), CreateMode.Persistent);
+            _ = before.Version is { } version
+                ? unit.SetData(path, Write(after), version)
+                : unit.Create(path, Write(after), CreateMode.Persistent);
             Dependents.AddTo(unit, path, before.Content, after);
         }
     }
@@ -71,7 +77,11 @@ internal sealed record DocumentKind<T, TOutcome>(
 
     /// <summary>Takes in what was read of <see cref="NodesOf"/>.</summary>
     /// <exception cref="WrongKindException">The node is no document of this kind.</exception>
-    internal DocumentNode<T> Parse(IReadOnlyList<NodeData?> nodes) => Parse(nodes[0]) with { Life = nodes.Count > 1 ? nodes[1]?.Stat.Version : null };
+    internal DocumentNode<T> Parse(IReadOnlyList<NodeData?> nodes) =>
+        Parse(nodes[0]) with
+        {
+            Life = nodes.Count > 1 ? nodes[1]?.Stat.Version : null,
+        };
 
     /// <returns>Null if the node is no document of this kind.</returns>
     internal DocumentNode<T>? TryParse(NodeData? node)
@@ -85,10 +95,15 @@ internal sealed record DocumentKind<T, TOutcome>(
         return (node.Stat.ChildCount > 0 && Dependents is null) || (content is null && !node.Data.IsEmpty)
             ? null
             : new DocumentNode<T>(
-                Dependents is null ? content : Dependents.Settle(content, node.Stat.ModifiedZxid), node.Stat.Version, node.Stat.ModifiedZxid, node.Stat.ModifiedAt);
+                Dependents is null ? content : Dependents.Settle(content, node.Stat.ModifiedZxid),
+                node.Stat.Version,
+                node.Stat.ModifiedZxid,
+                node.Stat.ModifiedAt
+            );
     }
 
     /// <exception cref="WrongKindException">The node is no document of this kind.</exception>
-    internal DocumentNode<T> Parse(NodeData? node) => TryParse(node)
+    internal DocumentNode<T> Parse(NodeData? node) =>
+        TryParse(node)
         ?? throw new WrongKindException($"The node at this name is none of the {Name}: its data is something else, or it has children.");
 }

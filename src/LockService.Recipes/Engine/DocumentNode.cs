@@ -50,12 +50,14 @@ internal readonly record struct DocumentNode<T>(T Content, int? Version, long? Z
     internal AtomicWrite AddCheckTo(AtomicWrite unit, string path) => AddConditionTo(unit, path).Check(path, Version!.Value);
 
     /// <summary>The node after <see cref="AddChangeTo"/>.</summary>
-    internal DocumentNode<T> After(T content, CommitResult written) => Version switch
-    {
-        null or LastVersion when content is null => default,
-        null or LastVersion => new(content, 0, written.Zxid, written.CommittedAtMs) { Life = Life },
-        { } version => new(content, version + 1, written.Zxid, written.CommittedAtMs) { Life = Life },
-    };
+    internal DocumentNode<T> After(T content, CommitResult written) =>
+        Version switch
+        {
+            null or LastVersion when content is null => default,
+            null or LastVersion => new(content, 0, written.Zxid, written.CommittedAtMs) { Life = Life },
+            { } version => new(content, version + 1, written.Zxid, written.CommittedAtMs) { Life = Life },
+        };
 
-    private AtomicWrite AddConditionTo(AtomicWrite unit, string path) => Life is { } life ? unit.Check(path[..path.LastIndexOf('/')], life) : unit;
+    private AtomicWrite AddConditionTo(AtomicWrite unit, string path) =>
+        Life is { } life ? unit.Check(path[..path.LastIndexOf('/')], life) : unit;
 }

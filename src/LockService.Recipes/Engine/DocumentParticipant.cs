@@ -6,7 +6,11 @@ namespace LockService.Recipes.Engine;
 
 /// <summary>A document that is changed, or only looked at, together with other resources.</summary>
 internal sealed class DocumentParticipant<T, TOutcome>(
-    DocumentKind<T, TOutcome> kind, string path, RecipeServices services, Func<DocumentWriter<T, TOutcome>> findLine) : TransactionParticipant(path)
+    DocumentKind<T, TOutcome> kind,
+    string path,
+    RecipeServices services,
+    Func<DocumentWriter<T, TOutcome>> findLine
+) : TransactionParticipant(path)
 {
     private DocumentWriter<T, TOutcome> _line = null!;
     private DocumentNode<T> _read;

@@ -13,8 +13,11 @@ namespace LockService.Recipes.Engine;
 /// <param name="services">What all recipes share.</param>
 /// <param name="guesses">Whether a document that is not known is taken for free; null if it has to be read.</param>
 internal sealed class DocumentWriter<T, TOutcome>(
-    DocumentKind<T, TOutcome> kind, string path, RecipeServices services, GoodGuesses? guesses)
-    : BatchingQueue<DocumentChange<T, TOutcome>>(MaxWaiting)
+    DocumentKind<T, TOutcome> kind,
+    string path,
+    RecipeServices services,
+    GoodGuesses? guesses
+) : BatchingQueue<DocumentChange<T, TOutcome>>(MaxWaiting)
 {
     /// <summary>Changes in one line, those included whose callers have left.</summary>
     private const int MaxWaiting = 20_000;
@@ -71,7 +74,12 @@ internal sealed class DocumentWriter<T, TOutcome>(
             // The changes are in order of arrival, so the first one has the earliest deadline.
             Deadline deadline = Round[0].Deadline;
             DocumentNode<T>? known = TakeKnown();
-            if (!hasCollected && known is { } seen && kind.Dependents?.IsAboutToChange(path, seen.Content) == true && Round.TrueForAll(change => change.IsPatient))
+            if (
+                !hasCollected
+                && known is { } seen
+                && kind.Dependents?.IsAboutToChange(path, seen.Content) == true
+                && Round.TrueForAll(change => change.IsPatient)
+            )
             {
                 // A write of their own would delay that change, or make another instance's collide with it.
                 hasCollected = true;
@@ -86,7 +94,8 @@ internal sealed class DocumentWriter<T, TOutcome>(
                 known = await ReadAsync(latest: false, deadline).ConfigureAwait(false);
             }
 
-            DocumentNode<T> present = known ?? await ReadAsync(latest: refusals == 0 || kind.Dependents is null, deadline).ConfigureAwait(false);
+            DocumentNode<T> present = known
+                ?? await ReadAsync(latest: refusals == 0 || kind.Dependents is null, deadline).ConfigureAwait(false);
             (List<DocumentChange<T, TOutcome>> applied, T content) = ApplyTo(present);
             bool changed = applied.Exists(static change => change.IsEffective);
             if (!changed && known is not null)
@@ -96,7 +105,9 @@ internal sealed class DocumentWriter<T, TOutcome>(
             }
 
             DocumentChange<T, TOutcome>? maker =
-                present.Version is null && content is not null && kind.Dependents is null ? applied.Find(change => change.IsEffective) : null;
+                present.Version is null && content is not null && kind.Dependents is null
+                    ? applied.Find(change => change.IsEffective)
+                    : null;
             if (await services.Shares.RefusalAsync(maker?.Account, isNew: true).ConfigureAwait(false) is { } refusal)
             {
                 // Not to the others: their callers may have room.
@@ -111,7 +122,9 @@ internal sealed class DocumentWriter<T, TOutcome>(
             }
 
             long began = services.Clock.GetTimestamp();
-            CommitResult? written = unit is null ? null : await services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false);
+            CommitResult? written = unit is null
+                ? null
+                : await services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false);
             if (written is null or { Committed: true })
             {
                 if (written is not null)
@@ -145,7 +158,10 @@ internal sealed class DocumentWriter<T, TOutcome>(
             {
                 var asking = new AtomicWrite($"{path}?");
                 dependents.AddTurnNotice(asking, path, TurnTaking.PauseFor(services.Clock.GetElapsedTime(began)));
-                if (await services.Lanes.CommitAsync(asking, deadline, CancellationToken.None).ConfigureAwait(false) is { Committed: false } unheard)
+                if (
+                    await services.Lanes.CommitAsync(asking, deadline, CancellationToken.None).ConfigureAwait(false) is
+                    { Committed: false } unheard
+                )
                 {
                     await dependents.LearnAsync(path, asking, unheard, content, deadline).ConfigureAwait(false);
                 }
@@ -184,8 +200,13 @@ internal sealed class DocumentWriter<T, TOutcome>(
     }
 
     /// <summary>Notes the document as it is behind a write.</summary>
-    internal void Know(DocumentNode<T> document) => Volatile.Write(
-        ref _known, document.CanBeTrusted || (kind.Dependents is not null && document.Version is null) ? new(document, services.Clock.GetTimestamp()) : null);
+    internal void Know(DocumentNode<T> document) =>
+        Volatile.Write(
+            ref _known,
+            document.CanBeTrusted || (kind.Dependents is not null && document.Version is null)
+                ? new(document, services.Clock.GetTimestamp())
+                : null
+        );
 
     /// <summary>Takes note of the document as somebody has read it meanwhile, unless a later state is known.</summary>
     internal void Learn(DocumentNode<T> document)
@@ -234,7 +255,10 @@ internal sealed class DocumentWriter<T, TOutcome>(
     /// <returns>Null if there is nothing to change.</returns>
     private AtomicWrite? UnitFor(DocumentNode<T> present, T content, List<DocumentChange<T, TOutcome>> applied)
     {
-        var unit = new AtomicWrite(path) { Unclaimed = kind.Dependents is { } dependents ? late => dependents.Conclude(path, present.Content, content, late) : null };
+        var unit = new AtomicWrite(path)
+        {
+            Unclaimed = kind.Dependents is { } dependents ? late => dependents.Conclude(path, present.Content, content, late) : null,
+        };
         if (applied.Exists(static change => change.IsEffective) && (present.Version is not null || kind.HasNode(content)))
         {
             kind.AddChangeTo(unit, path, present, content);
@@ -253,9 +277,11 @@ internal sealed class DocumentWriter<T, TOutcome>(
 
     private async Task RecoverAsync(AtomicWrite unit, CommitResult refusal, DocumentNode<T> present, T content, Deadline deadline)
     {
-        if (kind.Dependents is { } dependents
+        if (
+            kind.Dependents is { } dependents
             && unit.Operations[refusal.FailedIndex].Path != path
-            && refusal.Error is ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty)
+            && refusal.Error is ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty
+        )
         {
             await dependents.LearnAsync(path, unit, refusal, content, deadline).ConfigureAwait(false);
             return;
@@ -277,14 +303,19 @@ internal sealed class DocumentWriter<T, TOutcome>(
         }
     }
 
-    private Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellation) => kind.EnsureParentAsync(client, path, cancellation);
+    private Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellation) =>
+        kind.EnsureParentAsync(client, path, cancellation);
 
     /// <summary>
     /// Reads it. Behind a refusal no sync is needed: the server that told of it has what was the reason. It may not have the writes behind that one, though; an instance
     /// that cannot ask for its turn reads the latest, so as not to be refused again and again.
     /// </summary>
-    private async Task<DocumentNode<T>> ReadAsync(bool latest, Deadline deadline) => kind.Parse(await services.Store.ReadAsync(
-        (client, token) => services.Reads.GetDataAsync(client, kind.NodesOf(path), latest, token), deadline).ConfigureAwait(false));
+    private async Task<DocumentNode<T>> ReadAsync(bool latest, Deadline deadline) =>
+        kind.Parse(
+            await services
+                .Store.ReadAsync((client, token) => services.Reads.GetDataAsync(client, kind.NodesOf(path), latest, token), deadline)
+                .ConfigureAwait(false)
+        );
 
     /// <param name="Document">The document as it was.</param>
     /// <param name="At">When, as a timestamp of the clock.</param>

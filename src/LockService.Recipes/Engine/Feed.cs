@@ -38,7 +38,8 @@ internal abstract class Feed<TEvent>(RecipeServices services, string directory) 
     {
         ILogger logger = services.Logs.CreateLogger<Feed<TEvent>>();
         _loop.RunAlways(s_retryPause, services.Clock, RunAsync, reason =>
-            BackgroundFailure.Tell(logger, LogLevel.Information, "The events of a directory were interrupted", reason));
+            BackgroundFailure.Tell(logger, LogLevel.Information, "The events of a directory were interrupted", reason)
+        );
     }
 
     public async ValueTask DisposeAsync()
@@ -58,8 +59,11 @@ internal abstract class Feed<TEvent>(RecipeServices services, string directory) 
     protected abstract void Reset(IReadOnlyDictionary<string, NodeData> nodes);
 
     /// <summary>Reads what else is needed to take these nodes in. Default: nothing.</summary>
-    protected virtual Task ReadBesidesAsync(ZooKeeperClient client, IReadOnlyDictionary<string, NodeData> nodes, CancellationToken cancellation) =>
-        Task.CompletedTask;
+    protected virtual Task ReadBesidesAsync(
+        ZooKeeperClient client,
+        IReadOnlyDictionary<string, NodeData> nodes,
+        CancellationToken cancellation
+    ) => Task.CompletedTask;
 
     /// <summary>Takes in one report; what it is about may have changed again since.</summary>
     /// <param name="type">What happened.</param>
@@ -124,7 +128,9 @@ internal abstract class Feed<TEvent>(RecipeServices services, string directory) 
                     throw;
                 }
 
-                await ((Task)next).WaitAsync(left > s_shortestTimer ? left : s_shortestTimer, services.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await ((Task)next)
+                    .WaitAsync(left > s_shortestTimer ? left : s_shortestTimer, services.Clock)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -133,8 +139,11 @@ internal abstract class Feed<TEvent>(RecipeServices services, string directory) 
     {
         string[] names =
         [
-            .. reports.Where(report => report.Type is WatchEventType.NodeCreated or WatchEventType.NodeDataChanged or WatchEventType.NodeDeleted).Select(NameOf)
-                .Where(IsWanted).Distinct(),
+            .. reports
+                .Where(report => report.Type is WatchEventType.NodeCreated or WatchEventType.NodeDataChanged or WatchEventType.NodeDeleted)
+                .Select(NameOf)
+                .Where(IsWanted)
+                .Distinct(),
         ];
         IReadOnlyDictionary<string, NodeData> nodes = await ReadAsync(client, names).ConfigureAwait(false);
         await ReadBesidesAsync(client, nodes, _loop.Stopping).ConfigureAwait(false);
@@ -142,8 +151,10 @@ internal abstract class Feed<TEvent>(RecipeServices services, string directory) 
         {
             // No path is used twice: a node that is created after its deletion was deleted and created in one transaction, and is there.
             WatchEvent report = reports[i];
-            if (report.Type != WatchEventType.NodeDeleted
-                || reports.FindIndex(i, later => later.Type == WatchEventType.NodeCreated && later.Path == report.Path) < 0)
+            if (
+                report.Type != WatchEventType.NodeDeleted
+                || reports.FindIndex(i, later => later.Type == WatchEventType.NodeCreated && later.Path == report.Path) < 0
+            )
             {
                 TakeIn(report.Type, NameOf(report), nodes);
             }

@@ -10,7 +10,8 @@ internal sealed class GoodGuesses(TimeProvider clock)
 
     private long _wrongAt = long.MinValue;
 
-    internal bool AreGood => Volatile.Read(ref _wrongAt) is var wrongAt && (wrongAt == long.MinValue || clock.GetElapsedTime(wrongAt) > s_doubt);
+    internal bool AreGood =>
+        Volatile.Read(ref _wrongAt) is var wrongAt && (wrongAt == long.MinValue || clock.GetElapsedTime(wrongAt) > s_doubt);
 
     /// <summary>A write was refused.</summary>
     internal void Note(bool wasWrong)

@@ -32,7 +32,9 @@ internal sealed class OpenFeeds<TEvent>(RecipeServices services) : IAsyncDisposa
         {
             listener.Dispose();
             cancellation.ThrowIfCancellationRequested();
-            throw e is TimeoutException or OperationCanceledException ? new StoreUnavailableException("ZooKeeper could not be asked in time.", e) : e;
+            throw e is TimeoutException or OperationCanceledException
+                ? new StoreUnavailableException("ZooKeeper could not be asked in time.", e)
+                : e;
         }
     }
 
@@ -43,7 +45,13 @@ internal sealed class OpenFeeds<TEvent>(RecipeServices services) : IAsyncDisposa
     /// <exception cref="TooManyWaitersException">There are as many listeners as there may be.</exception>
     /// <exception cref="DrainingException">This instance is shutting down.</exception>
     internal async Task<T> WaitUntilAsync<T>(
-        string directory, Func<Feed<TEvent>> newFeed, Func<CancellationToken, Task<T>> read, Func<T, bool> isWanted, TimeSpan wait, CancellationToken cancellation)
+        string directory,
+        Func<Feed<TEvent>> newFeed,
+        Func<CancellationToken, Task<T>> read,
+        Func<T, bool> isWanted,
+        TimeSpan wait,
+        CancellationToken cancellation
+    )
     {
         Deadline deadline = Deadline.After(wait, services.Clock);
         T state = await read(cancellation).ConfigureAwait(false);
@@ -66,7 +74,9 @@ internal sealed class OpenFeeds<TEvent>(RecipeServices services) : IAsyncDisposa
             (IReadOnlyList<TEvent>? events, Task grown) = listener.Feed.Log.Behind(place);
             if (events is { Count: 0 })
             {
-                await grown.WaitAsync(deadline.Remaining(services.Clock), services.Clock, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await grown
+                    .WaitAsync(deadline.Remaining(services.Clock), services.Clock, either.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
             cancellation.ThrowIfCancellationRequested();
@@ -131,7 +141,12 @@ internal sealed class OpenFeeds<TEvent>(RecipeServices services) : IAsyncDisposa
         lock (_gate)
         {
             // The disposal closes all that are left when the instance shuts down.
-            if (services.Draining.IsCancellationRequested || entry.Listeners > 0 || entry.Departures != departure || !_entries.Remove(directory))
+            if (
+                services.Draining.IsCancellationRequested
+                || entry.Listeners > 0
+                || entry.Departures != departure
+                || !_entries.Remove(directory)
+            )
             {
                 return;
             }

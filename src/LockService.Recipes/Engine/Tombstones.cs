@@ -34,7 +34,11 @@ internal sealed class Tombstones(string directory, RecipeServices services)
         Dictionary<string, Sighting> before = isLong ? [] : _seen;
         Dictionary<string, Sighting> seen = [];
         List<(string Name, int Version)> due = [];
-        foreach (string[] names in (await services.Store.GetNamesAsync(directory, cancellation).ConfigureAwait(false)).Chunk(Math.Min(BatchSize, ReadAtOnce)))
+        foreach (
+            string[] names in (await services.Store.GetNamesAsync(directory, cancellation).ConfigureAwait(false)).Chunk(
+                Math.Min(BatchSize, ReadAtOnce)
+            )
+        )
         {
             foreach ((string name, Stat stat) in await FindAsync(names, cancellation).ConfigureAwait(false))
             {
@@ -59,42 +63,50 @@ internal sealed class Tombstones(string directory, RecipeServices services)
         (_seen, _sweptAt) = (seen, services.Clock.GetTimestamp());
     }
 
-    private Task<List<(string Name, Stat Stat)>> FindAsync(string[] names, CancellationToken cancellation) => services.Store.ReadAsync(
-        async (client, token) =>
-        {
-            var batch = new ReadBatch();
-            Array.ForEach(names, name => batch.GetData($"{directory}/{name}"));
-            ReadBatchResult read = await client.ReadAsync(batch, token).ConfigureAwait(false);
-            return names.Index()
-                .Where(name => read.Error(name.Index) == ErrorCode.Ok)
-                .Select(name => (Name: name.Item, Node: read.Data(name.Index)!))
-                .Where(found => IsTombstone(found.Node))
-                .Select(found => (found.Name, found.Node.Stat))
-                .ToList();
-        },
-        cancellation);
+    private Task<List<(string Name, Stat Stat)>> FindAsync(string[] names, CancellationToken cancellation) =>
+        services.Store.ReadAsync(
+            async (client, token) =>
+            {
+                var batch = new ReadBatch();
+                Array.ForEach(names, name => batch.GetData($"{directory}/{name}"));
+                ReadBatchResult read = await client.ReadAsync(batch, token).ConfigureAwait(false);
+                return names
+                    .Index()
+                    .Where(name => read.Error(name.Index) == ErrorCode.Ok)
+                    .Select(name => (Name: name.Item, Node: read.Data(name.Index)!))
+                    .Where(found => IsTombstone(found.Node))
+                    .Select(found => (found.Name, found.Node.Stat))
+                    .ToList();
+            },
+            cancellation
+        );
 
     /// <summary>
     /// A node that never had data is none: kazoo makes it, once, before it counts. One of version -1 cannot be deleted on any condition.
     /// </summary>
     private bool IsTombstone(NodeData node) =>
-        IsVacant(node) && node.Stat.ChildCount == 0 && node.Stat.Version != -1 && (!node.Data.IsEmpty || node.Stat.ModifiedZxid != node.Stat.CreatedZxid);
+        IsVacant(node)
+        && node.Stat.ChildCount == 0
+        && node.Stat.Version != -1
+        && (!node.Data.IsEmpty || node.Stat.ModifiedZxid != node.Stat.CreatedZxid);
 
-    private Task<bool> DeleteAsync(string name, int version, CancellationToken cancellation) => services.Store.ReadAsync(
-        async (client, token) =>
-        {
-            try
+    private Task<bool> DeleteAsync(string name, int version, CancellationToken cancellation) =>
+        services.Store.ReadAsync(
+            async (client, token) =>
             {
-                await client.DeleteAsync($"{directory}/{name}", version, token).ConfigureAwait(false);
-                return true;
-            }
-            catch (RequestRefusedException e) when (e.Code is ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NotEmpty)
-            {
-                // It is in use again, or was deleted by the attempt before.
-                return false;
-            }
-        },
-        cancellation);
+                try
+                {
+                    await client.DeleteAsync($"{directory}/{name}", version, token).ConfigureAwait(false);
+                    return true;
+                }
+                catch (RequestRefusedException e) when (e.Code is ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NotEmpty)
+                {
+                    // It is in use again, or was deleted by the attempt before.
+                    return false;
+                }
+            },
+            cancellation
+        );
 
     /// <summary>A tombstone as it was first seen.</summary>
     private readonly record struct Sighting(long Zxid, long Since);

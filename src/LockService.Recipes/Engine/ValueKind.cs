@@ -8,19 +8,29 @@ namespace LockService.Recipes.Engine;
 internal static class ValueKind
 {
     internal static DocumentKind<ComputedValue?, CounterOutcome> Instance { get; } =
-        new("values", Read, Write, CounterOutcomeJson.Default.CounterOutcome) { IsOver = static (value, now, _) => value!.IsStale(now), ReadAtOnce = 20 };
+        new("values", Read, Write, CounterOutcomeJson.Default.CounterOutcome)
+        {
+            IsOver = static (value, now, _) => value!.IsStale(now),
+            ReadAtOnce = 20,
+        };
 
     private static ComputedValue? Read(ReadOnlyMemory<byte> data)
     {
         ReadOnlySpan<byte> text = data.Span;
-        return Utf8Parser.TryParse(text, out long at, out int first) && first < text.Length && text[first] == ' '
-            && Utf8Parser.TryParse(text[(first + 1)..], out long ttl, out int second) && first + second + 1 < text.Length && text[first + second + 1] == ' '
+        return
+            Utf8Parser.TryParse(text, out long at, out int first)
+            && first < text.Length
+            && text[first] == ' '
+            && Utf8Parser.TryParse(text[(first + 1)..], out long ttl, out int second)
+            && first + second + 1 < text.Length
+            && text[first + second + 1] == ' '
             ? new ComputedValue(data[(first + second + 2)..], at, ttl)
             : null;
     }
 
     private static ReadOnlyMemory<byte> Write(ComputedValue? value) =>
-        (byte[])[.. Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{value!.At} {value.TtlMs} ")), .. value.Json.Span];
+        (byte[])
+            [.. Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{value!.At} {value.TtlMs} ")), .. value.Json.Span];
 }
 
 /// <summary>A value that somebody computed for all.</summary>

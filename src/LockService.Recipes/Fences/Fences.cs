@@ -23,7 +23,11 @@ public sealed class Fences
         _documents = new(CounterKind.Fences, services);
         services.Sweeps.Add("the fences", _documents.SweepAsync);
         services.Lanes.Metrics.Meter.CreateObservableCounter(
-            "lockservice.fences.refused", () => Interlocked.Read(ref _refused), "{request}", "Tokens that a fence refused: their holders went on after they had lost the lease");
+            "lockservice.fences.refused",
+            () => Interlocked.Read(ref _refused),
+            "{request}",
+            "Tokens that a fence refused: their holders went on after they had lost the lease"
+        );
     }
 
     /// <summary>Passes a fence, which is made by the first one who does.</summary>
@@ -32,28 +36,32 @@ public sealed class Fences
     /// <param name="key">Under which key the request may be repeated; null for none.</param>
     /// <param name="cancellation">Stops waiting for the answer.</param>
     /// <inheritdoc cref="Counters.IncrementAsync" path="/exception"/>
-    public Task<FenceResult> PassAsync(string resource, long fencingToken, KeyedRequest? key, CancellationToken cancellation) => _documents.ChangeAsync(
-        resource,
-        fence => Pass(fence, fencingToken),
-        endsWrite: false,
-        answer =>
-        {
-            Interlocked.Add(ref _refused, answer.IsEffective ? 0 : 1);
-            return new FenceResult(answer.IsEffective, answer.Outcome.Value!.Value);
-        },
-        key,
-        cancellation);
+    public Task<FenceResult> PassAsync(string resource, long fencingToken, KeyedRequest? key, CancellationToken cancellation) =>
+        _documents.ChangeAsync(
+            resource,
+            fence => Pass(fence, fencingToken),
+            endsWrite: false,
+            answer =>
+            {
+                Interlocked.Add(ref _refused, answer.IsEffective ? 0 : 1);
+                return new FenceResult(answer.IsEffective, answer.Outcome.Value!.Value);
+            },
+            key,
+            cancellation
+        );
 
     /// <summary>Forgets a fence: any token may pass then.</summary>
     /// <returns>False if there was none.</returns>
     /// <inheritdoc cref="Counters.IncrementAsync" path="/exception"/>
-    public Task<bool> RemoveAsync(string resource, KeyedRequest? key, CancellationToken cancellation) => _documents.ChangeAsync(
-        resource,
-        fence => new(fence.Content is not null, null, default),
-        endsWrite: false,
-        answer => answer.IsEffective,
-        key?.Ending(),
-        cancellation);
+    public Task<bool> RemoveAsync(string resource, KeyedRequest? key, CancellationToken cancellation) =>
+        _documents.ChangeAsync(
+            resource,
+            fence => new(fence.Content is not null, null, default),
+            endsWrite: false,
+            answer => answer.IsEffective,
+            key?.Ending(),
+            cancellation
+        );
 
     /// <summary>The highest token that passed; null if none did. Linearizable.</summary>
     /// <exception cref="StoreUnavailableException">It could not be read in time.</exception>

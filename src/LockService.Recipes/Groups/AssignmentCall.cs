@@ -7,7 +7,8 @@ namespace LockService.Recipes;
 /// <param name="partitions">How many partitions the member knows.</param>
 /// <param name="released">What it sends back.</param>
 /// <param name="deadline">By when it is answered.</param>
-internal sealed class AssignmentCall(Share caller, int partitions, IReadOnlyList<PartitionHold> released, Deadline deadline) : SharedCall<AssignmentResult>
+internal sealed class AssignmentCall(Share caller, int partitions, IReadOnlyList<PartitionHold> released, Deadline deadline)
+    : SharedCall<AssignmentResult>
 {
     internal Share Caller => caller;
 

@@ -29,7 +29,8 @@ internal sealed class AssignmentWriter(LeaseServices services, LeaseResource gro
     private volatile Look? _last;
 
     /// <summary>Who has a lease, if it was seen here; null if it was not.</summary>
-    internal Share? Known(string lease) => _last?.PartitionAssignment.Find(lease) is (var share, _) ? share with { Held = [], Revoked = [] } : null;
+    internal Share? Known(string lease) =>
+        _last?.PartitionAssignment.Find(lease) is (var share, _) ? share with { Held = [], Revoked = [] } : null;
 
     protected override int Fitting(Queue<AssignmentCall> waiting) => Math.Min(waiting.Count, MaxRound);
 
@@ -96,7 +97,11 @@ internal sealed class AssignmentWriter(LeaseServices services, LeaseResource gro
 
         // The number is that of the first one who asked, until every lease has ended whose holder was told of it.
         PartitionAssignment present = look.PartitionAssignment;
-        if (Round.Count > 0 && Round[0].Partitions != present.Partitions && !present.Shares.Any(share => look.Roster.Nodes.Contains(share.Lease)))
+        if (
+            Round.Count > 0
+            && Round[0].Partitions != present.Partitions
+            && !present.Shares.Any(share => look.Roster.Nodes.Contains(share.Lease))
+        )
         {
             present = new PartitionAssignment(Round[0].Partitions, []);
         }
@@ -115,22 +120,33 @@ internal sealed class AssignmentWriter(LeaseServices services, LeaseResource gro
     {
         (Share share, bool isOwed) = look.PartitionAssignment.Find(call.Caller.Lease)!.Value;
         long generation = Roster.GenerationOf(look.Roster.Directory!.Stat.ModifiedZxid, hasMembers: true);
-        return new AssignmentResult.Assigned(generation, look.PartitionAssignment.Partitions, share.Held, share.Revoked, isOwed ? s_shortPause : s_pause);
+        return new AssignmentResult.Assigned(
+            generation,
+            look.PartitionAssignment.Partitions,
+            share.Held,
+            share.Revoked,
+            isOwed ? s_shortPause : s_pause
+        );
     }
 
     /// <summary>Looks at the group, and reads it if it has changed since the last time.</summary>
     private async Task<Look> LookAsync(ZooKeeperClient client, CancellationToken token)
     {
-        if (_last is { Roster.Directory.Stat: var known } last
+        if (
+            _last is { Roster.Directory.Stat: var known } last
             && await StoreCalls.GetLatestStatAsync(client, group.Path, token).ConfigureAwait(false) is { } now
-            && (now.ModifiedZxid, now.ChildrenZxid) == (known.ModifiedZxid, known.ChildrenZxid))
+            && (now.ModifiedZxid, now.ChildrenZxid) == (known.ModifiedZxid, known.ChildrenZxid)
+        )
         {
             return last;
         }
 
         Roster roster = await Roster.ReadAsync(client, group.Path, token).ConfigureAwait(false);
         ReadOnlyMemory<byte> data = roster.Directory?.Data ?? default;
-        return new Look(roster, data.Length > group.Kind.Mark.Length ? PartitionAssignment.Parse(data.Span[group.Kind.Mark.Length..]) : PartitionAssignment.None);
+        return new Look(
+            roster,
+            data.Length > group.Kind.Mark.Length ? PartitionAssignment.Parse(data.Span[group.Kind.Mark.Length..]) : PartitionAssignment.None
+        );
     }
 
     /// <summary>The group as it was seen.</summary>
@@ -139,7 +155,13 @@ internal sealed class AssignmentWriter(LeaseServices services, LeaseResource gro
         internal Look After(PartitionAssignment written, long zxid)
         {
             Stat stat = Roster.Directory!.Stat;
-            return new(Roster with { Directory = new NodeData(default, stat with { ModifiedZxid = zxid, Version = stat.Version + 1 }) }, written);
+            return new(
+                Roster with
+                {
+                    Directory = new NodeData(default, stat with { ModifiedZxid = zxid, Version = stat.Version + 1 }),
+                },
+                written
+            );
         }
     }
 }

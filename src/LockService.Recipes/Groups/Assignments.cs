@@ -16,12 +16,15 @@ internal sealed class Assignments(LeaseServices services, OpenFeeds<GroupEvent> 
     private readonly ConcurrentDictionary<string, AssignmentWriter> _lines = new();
 
     /// <inheritdoc cref="Groups.AssignAsync"/>
-    internal Task<AssignmentResult> ServeAsync(Lease lease, AssignmentOptions options, CancellationToken cancellation) => services.Keyed.RunAsync(
-        options.Key,
-        async (record, deadline) => await TryRecordAsync(record, deadline).ConfigureAwait(false)
-            ? await WaitAsync(lease, options, cancellation).ConfigureAwait(false)
-            : new AssignmentResult.Ended(),
-        async (_, _) => (await WaitAsync(lease, options, cancellation).ConfigureAwait(false), true));
+    internal Task<AssignmentResult> ServeAsync(Lease lease, AssignmentOptions options, CancellationToken cancellation) =>
+        services.Keyed.RunAsync(
+            options.Key,
+            async (record, deadline) =>
+                await TryRecordAsync(record, deadline).ConfigureAwait(false)
+                    ? await WaitAsync(lease, options, cancellation).ConfigureAwait(false)
+                    : new AssignmentResult.Ended(),
+            async (_, _) => (await WaitAsync(lease, options, cancellation).ConfigureAwait(false), true)
+        );
 
     /// <summary>
     /// Remembers a request under a key, before it is carried out: to do it again does no harm, since what a member sends back twice counts once.
@@ -39,13 +42,15 @@ internal sealed class Assignments(LeaseServices services, OpenFeeds<GroupEvent> 
         return (await services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).ConfigureAwait(false)).Committed;
     }
 
-    private Task<AssignmentResult> WaitAsync(Lease lease, AssignmentOptions options, CancellationToken cancellation) => feeds.WaitUntilAsync(
-        lease.Resource.Path,
-        () => new MemberFeed(services, lease.Resource) { TellsOfWork = true },
-        token => ServeOnceAsync(lease, options, token),
-        result => result is not AssignmentResult.Assigned { Generation: var generation } || generation > (options.After ?? 0),
-        options.Wait,
-        cancellation);
+    private Task<AssignmentResult> WaitAsync(Lease lease, AssignmentOptions options, CancellationToken cancellation) =>
+        feeds.WaitUntilAsync(
+            lease.Resource.Path,
+            () => new MemberFeed(services, lease.Resource) { TellsOfWork = true },
+            token => ServeOnceAsync(lease, options, token),
+            result => result is not AssignmentResult.Assigned { Generation: var generation } || generation > (options.After ?? 0),
+            options.Wait,
+            cancellation
+        );
 
     private async Task<AssignmentResult> ServeOnceAsync(Lease lease, AssignmentOptions options, CancellationToken cancellation)
     {
@@ -65,7 +70,12 @@ internal sealed class Assignments(LeaseServices services, OpenFeeds<GroupEvent> 
     private async Task<Share?> FindAsync(Lease lease, CancellationToken cancellation)
     {
         return await new GroupReader(services).FindAsync(lease, cancellation).ConfigureAwait(false) is var (name, record)
-            ? new Share { Member = name, Lease = lease.Node, Weight = record.Weight }
+            ? new Share
+            {
+                Member = name,
+                Lease = lease.Node,
+                Weight = record.Weight,
+            }
             : null;
     }
 

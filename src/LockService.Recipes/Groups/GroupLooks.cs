@@ -30,8 +30,12 @@ internal sealed class GroupLooks(LeaseServices services, GroupReader reader) : B
     {
         try
         {
-            GroupState state = await services.Store.ReadAsync(
-                (client, token) => reader.ReadAsync(client, looks[0].Group, Groups.MaxMembers, token), CancellationToken.None).ConfigureAwait(false);
+            GroupState state = await services
+                .Store.ReadAsync(
+                    (client, token) => reader.ReadAsync(client, looks[0].Group, Groups.MaxMembers, token),
+                    CancellationToken.None
+                )
+                .ConfigureAwait(false);
             Array.ForEach(looks, look => look.TrySetResult(state));
         }
         catch (CoordinationException e)

@@ -40,20 +40,35 @@ internal sealed class GroupReader(LeaseServices services)
         }
 
         string path = lease.Resource.Child(MemberRecord.NodeOf(holder.Owner));
-        NodeData?[] nodes = await services.Store.ReadAsync(
-            (client, token) => services.Reads.GetDataAsync(client, [path], latest: true, token), cancellation).ConfigureAwait(false);
-        return nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record && record.Lease == lease.Node ? (holder.Owner, record) : null;
+        NodeData?[] nodes = await services
+            .Store.ReadAsync((client, token) => services.Reads.GetDataAsync(client, [path], latest: true, token), cancellation)
+            .ConfigureAwait(false);
+        return nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record && record.Lease == lease.Node
+            ? (holder.Owner, record)
+            : null;
     }
 
     /// <summary>Reads members, and then their leases. Those that have left since they were listed are left out.</summary>
     private async IAsyncEnumerable<GroupMember> DescribeAsync(
-        ZooKeeperClient client, LeaseResource group, string[] names, [EnumeratorCancellation] CancellationToken cancellation)
+        ZooKeeperClient client,
+        LeaseResource group,
+        string[] names,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
-        NodeData?[] nodes = await services.Reads
-            .GetDataAsync(client, [.. names.Select(name => group.Child(MemberRecord.NodeOf(name)))], latest: false, cancellation).ConfigureAwait(false);
+        NodeData?[] nodes = await services
+            .Reads.GetDataAsync(client, [.. names.Select(name => group.Child(MemberRecord.NodeOf(name)))], latest: false, cancellation)
+            .ConfigureAwait(false);
         (string Name, MemberRecord Record)[] present =
-            [.. from one in names.Zip(nodes) let record = one.Second is { } node ? MemberRecord.Parse(node.Data) : null where record is not null select (one.First, record)];
-        NodeData?[] leases = await services.Reads.GetDataAsync(client, [.. present.Select(one => group.Child(one.Record.Lease))], latest: false, cancellation).ConfigureAwait(false);
+        [
+            .. from one in names.Zip(nodes)
+            let record = one.Second is { } node ? MemberRecord.Parse(node.Data) : null
+            where record is not null
+            select (one.First, record),
+        ];
+        NodeData?[] leases = await services
+            .Reads.GetDataAsync(client, [.. present.Select(one => group.Child(one.Record.Lease))], latest: false, cancellation)
+            .ConfigureAwait(false);
         for (int i = 0; i < present.Length; i++)
         {
             if (leases[i] is { } node && LeaseRecord.Parse(node.Data) is { } held)
@@ -62,7 +77,12 @@ internal sealed class GroupReader(LeaseServices services)
                 string path = group.Child(record.Lease);
                 services.Leases.Observe(path, node.Stat.Version, held.Lease, services.Expiry, age: held.Age);
                 yield return new GroupMember(
-                    name, GroupState.ToUtf8(record.Data), record.Weight, record.Since, services.Leases.Remaining(path) ?? held.Lease);
+                    name,
+                    GroupState.ToUtf8(record.Data),
+                    record.Weight,
+                    record.Since,
+                    services.Leases.Remaining(path) ?? held.Lease
+                );
             }
         }
     }

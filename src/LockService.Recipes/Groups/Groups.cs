@@ -77,8 +77,9 @@ public sealed class Groups
         options.ThrowIfInvalid();
         LeaseResource group = _leases.Resource(name);
         _services.LeaseShares.RequireRoom(options.Principal);
-        LockGrant? grant = await _leases.GrantAsync(
-            options.Key, (record, deadline) => new Joining(_services, group, options, record).RunAsync(deadline, cancellation)).ConfigureAwait(false);
+        LockGrant? grant = await _leases
+            .GrantAsync(options.Key, (record, deadline) => new Joining(_services, group, options, record).RunAsync(deadline, cancellation))
+            .ConfigureAwait(false);
         return grant is null ? null : MemberLease.Of(grant, Roster.GenerationOf(grant.FencingToken, hasMembers: true));
     }
 
@@ -92,7 +93,13 @@ public sealed class Groups
     /// <returns>The lease, or null if it has ended, was given back, or never was.</returns>
     /// <inheritdoc cref="Locks.RenewAsync" path="/exception"/>
     public async Task<MemberLease?> RenewAsync(
-        string name, string leaseId, TimeSpan? ttl, ReadOnlyMemory<byte>? data, KeyedRequest? key, CancellationToken cancellation)
+        string name,
+        string leaseId,
+        TimeSpan? ttl,
+        ReadOnlyMemory<byte>? data,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         Lease? lease = _leases.Find(name, leaseId);
         var terms = new RenewTerms(ttl, MayShorten: true);
@@ -101,7 +108,10 @@ public sealed class Groups
             ArgumentOutOfRangeException.ThrowIfGreaterThan(seen.Length, MaxDataBytes, nameof(data));
             if (await _reader.FindAsync(lease, cancellation).ConfigureAwait(false) is var (member, record))
             {
-                terms = terms with { Along = unit => (record with { Data = GroupState.ToText(seen) }).AddChange(unit, lease.Resource, member) };
+                terms = terms with
+                {
+                    Along = unit => (record with { Data = GroupState.ToText(seen) }).AddChange(unit, lease.Resource, member),
+                };
             }
             else
             {
@@ -132,11 +142,19 @@ public sealed class Groups
         LeaseResource group = _leases.Resource(name);
         ResourceName.ThrowIfInvalid(member);
         Deadline deadline = _services.Lanes.NewDeadline();
-        for (Lease? ended = null; !deadline.HasPassed(_services.Clock);)
+        for (Lease? ended = null; !deadline.HasPassed(_services.Clock); )
         {
-            NodeData?[] nodes = await _services.Store.ReadAsync(
-                (client, token) => _services.Reads.GetDataAsync(client, [group.Child(MemberRecord.NodeOf(member))], latest: true, token), deadline).ConfigureAwait(false);
-            Lease? lease = nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record && record.Lease != ended?.Node ? new Lease(group, record.Lease) : null;
+            NodeData?[] nodes = await _services
+                .Store.ReadAsync(
+                    (client, token) =>
+                        _services.Reads.GetDataAsync(client, [group.Child(MemberRecord.NodeOf(member))], latest: true, token),
+                    deadline
+                )
+                .ConfigureAwait(false);
+            Lease? lease =
+                nodes[0] is { } node && MemberRecord.Parse(node.Data) is { } record && record.Lease != ended?.Node
+                    ? new Lease(group, record.Lease)
+                    : null;
             bool isRemoved = await _leases.ReleaseAsync(lease, key).ConfigureAwait(false);
             if (isRemoved || lease is null)
             {
@@ -168,7 +186,8 @@ public sealed class Groups
             token => _looks.ReadAsync(group, token),
             condition.Holds,
             condition.Wait,
-            cancellation);
+            cancellation
+        );
     }
 
     /// <summary>Tells a member what to work on, and takes back what it has given up. Does not renew its lease.</summary>
@@ -198,9 +217,17 @@ public sealed class Groups
     {
         var page = new ListPage(prefix, after, limit);
         return _services.Store.ReadAsync(
-            (client, token) => page.ReadAsync(
-                _services.Reads, client, LeaseResource.Parent(_services.Options.Root, LeaseKind.Group), names => FindAsync(client, names, token), group => group.Name, token),
-            cancellation);
+            (client, token) =>
+                page.ReadAsync(
+                    _services.Reads,
+                    client,
+                    LeaseResource.Parent(_services.Options.Root, LeaseKind.Group),
+                    names => FindAsync(client, names, token),
+                    group => group.Name,
+                    token
+                ),
+            cancellation
+        );
     }
 
     /// <summary>Opens a stream of what happens in the group; dispose it to stop.</summary>
@@ -215,15 +242,26 @@ public sealed class Groups
         return new Subscription<GroupEvent>(
             _services,
             await _feeds.ListenAsync(group.Path, () => new MemberFeed(_services, group), cancellation).ConfigureAwait(false),
-            async token => new GroupEvent(GroupEventType.Resync, name) { State = await GetAsync(name, new GroupCondition(), token).ConfigureAwait(false) },
-            lastEventId);
+            async token => new GroupEvent(GroupEventType.Resync, name)
+            {
+                State = await GetAsync(name, new GroupCondition(), token).ConfigureAwait(false),
+            },
+            lastEventId
+        );
     }
 
-    private async IAsyncEnumerable<GroupState> FindAsync(ZooKeeperClient client, string[] names, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<GroupState> FindAsync(
+        ZooKeeperClient client,
+        string[] names,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         foreach (string[] some in names.Chunk(GroupsAtOnce))
         {
-            GroupState[] groups = await Task.WhenAll(some.Select(name => _reader.ReadAsync(client, _leases.Resource(name), MaxListed, cancellation))).ConfigureAwait(false);
+            GroupState[] groups = await Task.WhenAll(
+                    some.Select(name => _reader.ReadAsync(client, _leases.Resource(name), MaxListed, cancellation))
+                )
+                .ConfigureAwait(false);
             foreach (GroupState group in groups.Where(group => group.Members.Count > 0))
             {
                 yield return group;
@@ -236,8 +274,9 @@ public sealed class Groups
         string path = _leases.Resource(grant.Name).Path;
         try
         {
-            Stat? group = await _services.Store.ReadAsync(
-                (client, token) => StoreCalls.GetLatestStatAsync(client, path, token), CancellationToken.None).ConfigureAwait(false);
+            Stat? group = await _services
+                .Store.ReadAsync((client, token) => StoreCalls.GetLatestStatAsync(client, path, token), CancellationToken.None)
+                .ConfigureAwait(false);
             return group is { } now ? Roster.GenerationOf(now) : Roster.GenerationOf(grant.FencingToken, hasMembers: true);
         }
         catch (StoreUnavailableException e)
@@ -310,8 +349,27 @@ public sealed record GroupCondition(int? Members = null, long? After = null, Tim
 /// <param name="JoinedAt">Wall clock of the instance that granted it, for people to read.</param>
 /// <param name="ExpiresAt">Wall clock of this instance, for people to read.</param>
 public sealed record MemberLease(
-    string Name, string Member, long Generation, string LeaseId, long FencingToken, TimeSpan Ttl, TimeSpan Waited, DateTimeOffset JoinedAt, DateTimeOffset ExpiresAt)
+    string Name,
+    string Member,
+    long Generation,
+    string LeaseId,
+    long FencingToken,
+    TimeSpan Ttl,
+    TimeSpan Waited,
+    DateTimeOffset JoinedAt,
+    DateTimeOffset ExpiresAt
+)
 {
-    internal static MemberLease Of(LockGrant grant, long generation) => new(
-        grant.Name, grant.Owner, generation, grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited, grant.AcquiredAt, grant.ExpiresAt);
+    internal static MemberLease Of(LockGrant grant, long generation) =>
+        new(
+            grant.Name,
+            grant.Owner,
+            generation,
+            grant.LeaseId,
+            grant.FencingToken,
+            grant.Ttl,
+            grant.Waited,
+            grant.AcquiredAt,
+            grant.ExpiresAt
+        );
 }

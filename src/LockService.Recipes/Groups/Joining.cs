@@ -34,7 +34,11 @@ internal sealed class Joining(LeaseServices services, LeaseResource group, JoinO
         {
             cancellation.ThrowIfCancellationRequested();
             Found found = await services.Store.ReadAsync(FindAsync, deadline).ConfigureAwait(false);
-            if (found.Member is null && found.Directory is { } directory && directory.ChildCount >= Roster.NodesOfMember * Groups.MaxMembers)
+            if (
+                found.Member is null
+                && found.Directory is { } directory
+                && directory.ChildCount >= Roster.NodesOfMember * Groups.MaxMembers
+            )
             {
                 throw new GroupFullException(group.Name);
             }
@@ -52,7 +56,13 @@ internal sealed class Joining(LeaseServices services, LeaseResource group, JoinO
                 TimeSpan age = services.Clock.GetElapsedTime(sentAt);
                 return age > options.Ttl / 2
                     ? throw new EffectUnknownException("The member joined, but the answer took more than half of its lease.")
-                    : _lease.ToGrant(_record, result.Zxid, options.Ttl, services.Clock.GetElapsedTime(_arrived, sentAt), services.Clock.GetUtcNow() + options.Ttl - age);
+                    : _lease.ToGrant(
+                        _record,
+                        result.Zxid,
+                        options.Ttl,
+                        services.Clock.GetElapsedTime(_arrived, sentAt),
+                        services.Clock.GetUtcNow() + options.Ttl - age
+                    );
             }
 
             if (result.Part is not null)
@@ -83,7 +93,11 @@ internal sealed class Joining(LeaseServices services, LeaseResource group, JoinO
         string? former = present is not null && MemberRecord.Parse(present.Data) is { } known ? group.Child(known.Lease) : null;
         NodeData? lease = former is null ? null : await client.GetDataAsync(former, token).ConfigureAwait(false);
         return new Found(
-            await directory.ConfigureAwait(false), present, lease is null ? null : former, lease is null ? null : LeaseRecord.Parse(lease.Data)?.Principal);
+            await directory.ConfigureAwait(false),
+            present,
+            lease is null ? null : former,
+            lease is null ? null : LeaseRecord.Parse(lease.Data)?.Principal
+        );
     }
 
     private AtomicWrite NewUnit(Found found, long sentAt)
@@ -91,7 +105,10 @@ internal sealed class Joining(LeaseServices services, LeaseResource group, JoinO
         var unit = new AtomicWrite(group.Path) { Committed = done => Conclude(found, sentAt, done.Zxid) };
         byte[] seen = new MemberRecord
         {
-            Lease = _lease.Node, Weight = options.Weight, Data = GroupState.ToText(options.Data), Since = _record.Since,
+            Lease = _lease.Node,
+            Weight = options.Weight,
+            Data = GroupState.ToText(options.Data),
+            Since = _record.Since,
         }.ToBytes();
         if (found.Directory is null)
         {
@@ -126,7 +143,13 @@ internal sealed class Joining(LeaseServices services, LeaseResource group, JoinO
         }
 
         services.Leases.Observe(
-            _lease.Path, 0, _record.Lease, services.Expiry, new HeldLease(_record, zxid), services.Clock.GetElapsedTime(sentAt));
+            _lease.Path,
+            0,
+            _record.Lease,
+            services.Expiry,
+            new HeldLease(_record, zxid),
+            services.Clock.GetElapsedTime(sentAt)
+        );
         services.Metrics.Granted(group.Path, services.Clock.GetElapsedTime(_arrived));
     }
 

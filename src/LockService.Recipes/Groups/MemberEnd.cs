@@ -70,10 +70,14 @@ internal sealed class MemberEnd(LeaseServices services, Lease lease, LeaseRecord
             {
                 await Task.Delay(s_idleTime, services.Clock, services.Draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 services.LeftGroups.TryRemove(group, out _);
-                Stat? present = await services.Store.ReadAsync((client, token) => client.ExistsAsync(group, token), CancellationToken.None).ConfigureAwait(false);
+                Stat? present = await services
+                    .Store.ReadAsync((client, token) => client.ExistsAsync(group, token), CancellationToken.None)
+                    .ConfigureAwait(false);
                 if (present is { ChildCount: 0 })
                 {
-                    await services.Lanes.CommitAsync(new AtomicWrite(group).Delete(group, -1), CancellationToken.None).ConfigureAwait(false);
+                    await services
+                        .Lanes.CommitAsync(new AtomicWrite(group).Delete(group, -1), CancellationToken.None)
+                        .ConfigureAwait(false);
                 }
             });
         }

@@ -73,8 +73,13 @@ internal sealed class MemberFeed(RecipeServices services, LeaseResource group) :
 
     protected override TimeSpan? TellWhatIsDue() => null;
 
-    private void Tell(GroupEventType type, string node, MemberRecord record) => Log.Append(new GroupEvent(type, group.Name)
-    {
-        Member = MemberRecord.MemberOf(node), Data = GroupState.ToUtf8(record.Data), Weight = record.Weight,
-    });
+    private void Tell(GroupEventType type, string node, MemberRecord record) =>
+        Log.Append(
+            new GroupEvent(type, group.Name)
+            {
+                Member = MemberRecord.MemberOf(node),
+                Data = GroupState.ToUtf8(record.Data),
+                Weight = record.Weight,
+            }
+        );
 }

@@ -27,7 +27,8 @@ internal sealed class PartitionAssignment(int partitions, IReadOnlyList<Share> s
     public IReadOnlyList<Share> Shares => shares;
 
     /// <summary>Parses what <see cref="ToBytes"/> has written; nothing if there is none.</summary>
-    internal static PartitionAssignment Parse(ReadOnlySpan<byte> data) => data.IsEmpty ? None : JsonSerializer.Deserialize(data, PartitionAssignmentJson.Default.PartitionAssignment) ?? None;
+    internal static PartitionAssignment Parse(ReadOnlySpan<byte> data) =>
+        data.IsEmpty ? None : JsonSerializer.Deserialize(data, PartitionAssignmentJson.Default.PartitionAssignment) ?? None;
 
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, PartitionAssignmentJson.Default.PartitionAssignment);
 
@@ -50,7 +51,11 @@ internal sealed class PartitionAssignment(int partitions, IReadOnlyList<Share> s
     /// <param name="isMember">Whether there is a member of that name. If not, its lease has ended, and it has nothing any more.</param>
     /// <param name="token">Higher than all tokens before.</param>
     /// <returns>The same object if nothing changes.</returns>
-    internal PartitionAssignment Serve(IReadOnlyList<(Share Newcomer, IReadOnlyList<PartitionHold> Released)> calls, Func<string, bool> isMember, long token)
+    internal PartitionAssignment Serve(
+        IReadOnlyList<(Share Newcomer, IReadOnlyList<PartitionHold> Released)> calls,
+        Func<string, bool> isMember,
+        long token
+    )
     {
         List<Share> all = [.. shares.Where(share => isMember(share.Member))];
         Dictionary<string, int> places = all.Index().ToDictionary(one => one.Item.Member, one => one.Index);
@@ -68,13 +73,17 @@ internal sealed class PartitionAssignment(int partitions, IReadOnlyList<Share> s
         }
 
         int[] quotas = new PartitionAssignment(partitions, all).Quotas;
-        var free = new Queue<int>(Enumerable.Range(0, partitions).Except(all.SelectMany(share => share.Held.Concat(share.Revoked)).Select(one => one.Partition)));
+        var free = new Queue<int>(
+            Enumerable.Range(0, partitions).Except(all.SelectMany(share => share.Held.Concat(share.Revoked)).Select(one => one.Partition))
+        );
         foreach (int place in calls.Select(call => places[call.Newcomer.Member]).Distinct())
         {
             all[place] = all[place].Balanced(quotas[place], free, token);
         }
 
-        return all.Count == shares.Count && all.Zip(shares).All(pair => ReferenceEquals(pair.First, pair.Second)) ? this : new PartitionAssignment(partitions, all);
+        return all.Count == shares.Count && all.Zip(shares).All(pair => ReferenceEquals(pair.First, pair.Second))
+            ? this
+            : new PartitionAssignment(partitions, all);
     }
 
     /// <summary>

@@ -34,12 +34,20 @@ internal sealed record Share
 
         HashSet<PartitionHold> gone = [.. released];
         return Held.Concat(Revoked).Any(gone.Contains)
-            ? this with { Held = [.. Held.Where(one => !gone.Contains(one))], Revoked = [.. Revoked.Where(one => !gone.Contains(one))] }
+            ? this with
+            {
+                Held = [.. Held.Where(one => !gone.Contains(one))],
+                Revoked = [.. Revoked.Where(one => !gone.Contains(one))],
+            }
             : this;
     }
 
     /// <summary>The share of the same member after its restart: the partitions stay with it, under a token that its former self does not have.</summary>
-    internal Share TakenOverBy(Share successor, long token) => successor with { Held = Ordered(Held.Concat(Revoked).Select(one => one with { FencingToken = token })) };
+    internal Share TakenOverBy(Share successor, long token) =>
+        successor with
+        {
+            Held = Ordered(Held.Concat(Revoked).Select(one => one with { FencingToken = token })),
+        };
 
     /// <summary>The share after the member was told of it, who is to have so many partitions.</summary>
     /// <param name="quota">How many.</param>
@@ -57,7 +65,11 @@ internal sealed record Share
         // What it need not give up after all it gets anew: it may have sent that back already, and the word must not count when it comes.
         IEnumerable<int> back = Revoked.Skip(surplus).Select(one => one.Partition);
         int missing = Math.Min(quota - Count, free.Count);
-        PartitionHold[] got = [.. back.Concat(Enumerable.Range(0, Math.Max(0, missing)).Select(_ => free.Dequeue())).Select(partition => new PartitionHold(partition, token))];
+        PartitionHold[] got =
+        [
+            .. back.Concat(Enumerable.Range(0, Math.Max(0, missing)).Select(_ => free.Dequeue()))
+                .Select(partition => new PartitionHold(partition, token)),
+        ];
         return got.Length == 0 ? this : this with { Held = Ordered(Held.Concat(got)), Revoked = [.. Revoked.Take(surplus)] };
     }
 

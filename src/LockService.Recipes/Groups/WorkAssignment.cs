@@ -7,7 +7,9 @@ namespace LockService.Recipes;
 /// <param name="FencingToken">Higher than all tokens with which anybody had the partition before.</param>
 /// <remarks>The names in JSON are short since a group may have thousands, all in one node.</remarks>
 public readonly record struct PartitionHold(
-    [property: JsonPropertyName("p")] int Partition, [property: JsonPropertyName("t")] long FencingToken);
+    [property: JsonPropertyName("p")] int Partition,
+    [property: JsonPropertyName("t")] long FencingToken
+);
 
 /// <summary>What a member asks for that wants to know its work.</summary>
 public sealed record AssignmentOptions
@@ -40,9 +42,7 @@ public sealed record AssignmentOptions
 /// <summary>The answer to a member that asks for its work: <see cref="Assigned"/>, <see cref="OtherNumber"/> or <see cref="Ended"/>.</summary>
 public abstract record AssignmentResult
 {
-    private AssignmentResult()
-    {
-    }
+    private AssignmentResult() { }
 
     /// <summary>The member's work.</summary>
     /// <param name="Generation">Rises with every change of anybody's work, and never falls. Of two answers the one with the higher number counts.</param>
@@ -51,7 +51,12 @@ public abstract record AssignmentResult
     /// <param name="Revoked">What it is to stop working on, and then to send back. Nobody else has it before that, or before the member's lease has ended.</param>
     /// <param name="AskAgain">How soon to ask again.</param>
     public sealed record Assigned(
-        long Generation, int Partitions, IReadOnlyList<PartitionHold> Held, IReadOnlyList<PartitionHold> Revoked, TimeSpan AskAgain) : AssignmentResult;
+        long Generation,
+        int Partitions,
+        IReadOnlyList<PartitionHold> Held,
+        IReadOnlyList<PartitionHold> Revoked,
+        TimeSpan AskAgain
+    ) : AssignmentResult;
 
     /// <summary>Other members divide the work into another number of partitions. Nothing was done.</summary>
     /// <param name="Partitions">Theirs.</param>

@@ -32,7 +32,8 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
     /// <summary>Whether the caller has waited in a queue, because it was not free.</summary>
     internal bool HasQueued { get; private set; }
 
-    private TimeSpan Left => _options.Wait - services.Clock.GetElapsedTime(arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    private TimeSpan Left =>
+        _options.Wait - services.Clock.GetElapsedTime(arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
     internal async Task<AcquireResult> RunAsync(CancellationToken cancellation)
     {
@@ -57,18 +58,28 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
 
             if (caller.Lease is not { } lease)
             {
-                return _admission.Status == WaiterStatus.Conflict ? new AcquireResult.ConversionConflict() : await new Refusal(services, request, _admission.Seen)
-                {
-                    HasWaited = HasQueued, IsDropped = _admission.Status == WaiterStatus.Dropped,
-                }.DescribeAsync(cancellation).ConfigureAwait(false);
+                return _admission.Status == WaiterStatus.Conflict
+                    ? new AcquireResult.ConversionConflict()
+                    : await new Refusal(services, request, _admission.Seen)
+                    {
+                        HasWaited = HasQueued,
+                        IsDropped = _admission.Status == WaiterStatus.Dropped,
+                    }
+                        .DescribeAsync(cancellation)
+                        .ConfigureAwait(false);
             }
 
             LockGrant grant = await ConcludeAsync(lease, cancellation).ConfigureAwait(false);
             isTold = true;
             return new AcquireResult.Granted(grant);
         }
-        catch (StoreUnavailableException e) when (request.Record is not null
-            && (caller.Lease is not null || (caller.IsQueued && _admission.Status is not (WaiterStatus.Out or WaiterStatus.Dropped or WaiterStatus.Conflict))))
+        catch (StoreUnavailableException e)
+            when (request.Record is not null
+                && (
+                    caller.Lease is not null
+                    || (caller.IsQueued && _admission.Status is not (WaiterStatus.Out or WaiterStatus.Dropped or WaiterStatus.Conflict))
+                )
+            )
         {
             // A lease under a key is not given back.
             throw new EffectUnknownException("The lease may have been granted.", e);
@@ -82,8 +93,12 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
             }
             else
             {
-                bool isCutShort = cancellation.IsCancellationRequested || (services.Draining.IsCancellationRequested && _admission.Status != WaiterStatus.Dropped);
-                services.Calls.Run(() => LeaveAsync(caller, mayReturn: isCutShort && (_admission.Status != WaiterStatus.Full || caller.IsQueued)));
+                bool isCutShort =
+                    cancellation.IsCancellationRequested
+                    || (services.Draining.IsCancellationRequested && _admission.Status != WaiterStatus.Dropped);
+                services.Calls.Run(() =>
+                    LeaveAsync(caller, mayReturn: isCutShort && (_admission.Status != WaiterStatus.Full || caller.IsQueued))
+                );
             }
         }
     }
@@ -115,8 +130,10 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
                 {
                     await WaitForRoomAsync(caller, news, cancellation).ConfigureAwait(false);
                 }
-            }
-            while (_admission.Status == WaiterStatus.Open || (_admission.Status == WaiterStatus.Full && !caller.IsQueued && Left > TimeSpan.Zero));
+            } while (
+                _admission.Status == WaiterStatus.Open
+                || (_admission.Status == WaiterStatus.Full && !caller.IsQueued && Left > TimeSpan.Zero)
+            );
         }
         finally
         {
@@ -145,9 +162,16 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
     {
         try
         {
-            Task change = services.ChangeAsync(request.Resources, queues => _admission.Decide(caller, queues, place), services.Lanes.NewDeadline(), isPatient: mayWait);
+            Task change = services.ChangeAsync(
+                request.Resources,
+                queues => _admission.Decide(caller, queues, place),
+                services.Lanes.NewDeadline(),
+                isPatient: mayWait
+            );
             // Who comes later may be served at once.
-            await (mayWait && !services.Drained.IsCancellationRequested ? change.MayBeAbandoned().WaitAsync(services.Drained) : change).ConfigureAwait(false);
+            await (
+                mayWait && !services.Drained.IsCancellationRequested ? change.MayBeAbandoned().WaitAsync(services.Drained) : change
+            ).ConfigureAwait(false);
         }
         catch (OperationCanceledException e) when (services.Drained.IsCancellationRequested)
         {
@@ -204,9 +228,14 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
                 }
 
                 TimeSpan most = Left < pause ? Left : pause;
-                await news.WaitAsync(TimeSpan.FromMilliseconds(Math.Ceiling(most.TotalMilliseconds)), services.Clock, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await news.WaitAsync(TimeSpan.FromMilliseconds(Math.Ceiling(most.TotalMilliseconds)), services.Clock, stop.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellation.ThrowIfCancellationRequested();
-                if (services.Draining.IsCancellationRequested && caller.Lease is null && !await services.Parked.HasLeaseAtLastAsync(caller).ConfigureAwait(false))
+                if (
+                    services.Draining.IsCancellationRequested
+                    && caller.Lease is null
+                    && !await services.Parked.HasLeaseAtLastAsync(caller).ConfigureAwait(false)
+                )
                 {
                     throw new DrainingException();
                 }
@@ -247,7 +276,9 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
             await (request.Conversion?.LookAsync(services.Lanes.NewDeadline()) ?? Task.CompletedTask).ConfigureAwait(false);
             // It may have to step in once more, where it was taken for one of a dead instance.
             string place = await services.Presence.OwnAsync(services.Lanes.NewDeadline()).ConfigureAwait(false);
-            await services.ChangeAsync(request.Resources, queues => _admission.Decide(caller, queues, place), services.Lanes.NewDeadline()).ConfigureAwait(false);
+            await services
+                .ChangeAsync(request.Resources, queues => _admission.Decide(caller, queues, place), services.Lanes.NewDeadline())
+                .ConfigureAwait(false);
             return caller.Lease is not null;
         }
 
@@ -271,8 +302,11 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
         LeaseResource[] resources = [.. request.Resources.Where(one => services.Callers.IsLooking(caller, one))];
         try
         {
-            LeaseQueue[] queues = isSettled && resources.Length > 0 ? await ReadAsync(CancellationToken.None).ConfigureAwait(false) : _admission.Seen;
-            foreach ((LeaseResource resource, LeaseQueue queue) in request.Resources.Zip(queues).Where(one => resources.Contains(one.First)))
+            LeaseQueue[] queues =
+                isSettled && resources.Length > 0 ? await ReadAsync(CancellationToken.None).ConfigureAwait(false) : _admission.Seen;
+            foreach (
+                (LeaseResource resource, LeaseQueue queue) in request.Resources.Zip(queues).Where(one => resources.Contains(one.First))
+            )
             {
                 if (isSettled && !ReferenceEquals(queue.Advance(), queue))
                 {
@@ -280,8 +314,13 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
                     await services.Of(resource.Kind).ReviveAsync(resource.Name, services.Lanes.NewDeadline()).ConfigureAwait(false);
                 }
 
-                await new LeaseReader(services).ObserveAsync(
-                    queue.Holders.Take(LeaseQueue.MaxGrants).Select(one => resource.Child(one.Node)), isSettled, CancellationToken.None).ConfigureAwait(false);
+                await new LeaseReader(services)
+                    .ObserveAsync(
+                        queue.Holders.Take(LeaseQueue.MaxGrants).Select(one => resource.Child(one.Node)),
+                        isSettled,
+                        CancellationToken.None
+                    )
+                    .ConfigureAwait(false);
             }
         }
         catch (CoordinationException)
@@ -294,17 +333,25 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
     private async Task LeaveInTimeAsync(WaitingCaller caller)
     {
         LeaseQueue[] before = [];
-        await services.ChangeAsync(
-            request.Resources,
-            queues =>
-            {
-                before = queues;
-                _admission.Seen = Array.TrueForAll(queues, queue => queue.HolderOf(request.Node) is not null) ? queues : _admission.Without(queues);
-                return _admission.Seen;
-            },
-            services.Lanes.NewDeadline()).ConfigureAwait(false);
+        await services
+            .ChangeAsync(
+                request.Resources,
+                queues =>
+                {
+                    before = queues;
+                    _admission.Seen = Array.TrueForAll(queues, queue => queue.HolderOf(request.Node) is not null)
+                        ? queues
+                        : _admission.Without(queues);
+                    return _admission.Seen;
+                },
+                services.Lanes.NewDeadline()
+            )
+            .ConfigureAwait(false);
         bool isHolder = before[0].HolderOf(request.Node) is not null;
-        _admission.Status = isHolder || !caller.IsQueued || Array.TrueForAll(before, queue => queue.Waiters.Any(one => one.Node == request.Node)) ? WaiterStatus.Out : WaiterStatus.Dropped;
+        _admission.Status =
+            isHolder || !caller.IsQueued || Array.TrueForAll(before, queue => queue.Waiters.Any(one => one.Node == request.Node))
+                ? WaiterStatus.Out
+                : WaiterStatus.Dropped;
         if (isHolder)
         {
             services.Grants.Tell(caller, before[0]);
@@ -330,15 +377,23 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
 
         bool isParked = isKept && services.Draining.IsCancellationRequested;
         // A lease under a key is kept: the caller may ask again, and is told of it.
-        await services.ChangeAsync(
-            request.Resources,
-            queues => [.. queues.Select((queue, i) =>
-            {
-                LeaseQueue left = mayRepeat ? queue : queue.End(new Ending(request.Node) { IsSecondary = i > 0 });
-                left = isParked ? ParkedWaiters.Park(left, request.Node) : left.Leave(request.Node);
-                return ReferenceEquals(left, queue) ? queue : left.Advance();
-            })],
-            services.Lanes.NewDeadline()).ConfigureAwait(false);
+        await services
+            .ChangeAsync(
+                request.Resources,
+                queues =>
+                    [
+                        .. queues.Select(
+                            (queue, i) =>
+                            {
+                                LeaseQueue left = mayRepeat ? queue : queue.End(new Ending(request.Node) { IsSecondary = i > 0 });
+                                left = isParked ? ParkedWaiters.Park(left, request.Node) : left.Leave(request.Node);
+                                return ReferenceEquals(left, queue) ? queue : left.Advance();
+                            }
+                        ),
+                    ],
+                services.Lanes.NewDeadline()
+            )
+            .ConfigureAwait(false);
         services.Callers.Remove(caller);
         if (mayRepeat && caller.Lease is { } kept)
         {
@@ -347,12 +402,17 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
     }
 
     /// <summary>Lets the other instances see whether the caller is to be granted anything.</summary>
-    private Task ShowAsync(WaitingCaller caller) => services.ChangeAsync(
-        request.Resources,
-        queues => [.. queues.Select(queue => queue.Waiters.Any(one => one.Node == request.Node)
-            ? queue.Pause(request.Node, caller.IsPaused).Advance()
-            : queue)],
-        services.Lanes.NewDeadline());
+    private Task ShowAsync(WaitingCaller caller) =>
+        services.ChangeAsync(
+            request.Resources,
+            queues =>
+                [
+                    .. queues.Select(queue =>
+                        queue.Waiters.Any(one => one.Node == request.Node) ? queue.Pause(request.Node, caller.IsPaused).Advance() : queue
+                    ),
+                ],
+            services.Lanes.NewDeadline()
+        );
 
     /// <summary>Tells the caller of its lease. One that began long ago is renewed first, so that there is time to use it.</summary>
     private async Task<LockGrant> ConcludeAsync(WaitingCaller.Granted lease, CancellationToken cancellation)
@@ -367,17 +427,32 @@ internal sealed class Acquisition(LeaseServices services, LeaseRequest request, 
         if (age > s_tolerated || age > ttl / 4)
         {
             var terms = new RenewTerms(ttl, MayShorten: false, services.Clock.GetElapsedTime(arrived));
-            return await new Renewal(services, request.Lease, terms, record: null).RunAsync(services.Lanes.NewDeadline(), cancellation).ConfigureAwait(false)
+            return await new Renewal(services, request.Lease, terms, record: null)
+                .RunAsync(services.Lanes.NewDeadline(), cancellation)
+                .ConfigureAwait(false)
                 ?? throw new StoreUnavailableException("The lease was granted too late to be of use, and has ended.");
         }
 
-        return request.Lease.ToGrant(record, lease.Held.Token, ttl, services.Clock.GetElapsedTime(arrived, lease.SentAt), services.Clock.GetUtcNow() + ttl - age);
+        return request.Lease.ToGrant(
+            record,
+            lease.Held.Token,
+            ttl,
+            services.Clock.GetElapsedTime(arrived, lease.SentAt),
+            services.Clock.GetUtcNow() + ttl - age
+        );
     }
 
     private void Observe(WaitingCaller.Granted lease)
     {
         string path = request.Lease.Path;
         // Its age counts from now on: SentAt tells how old it is at most, and may be as early as the caller's arrival.
-        services.Leases.Observe(path, 0, lease.Held.Record.Lease, services.Expiry, lease.Held, sharedBy: [.. lease.Held.Record.NodesOf(path).Skip(1)]);
+        services.Leases.Observe(
+            path,
+            0,
+            lease.Held.Record.Lease,
+            services.Expiry,
+            lease.Held,
+            sharedBy: [.. lease.Held.Record.NodesOf(path).Skip(1)]
+        );
     }
 }

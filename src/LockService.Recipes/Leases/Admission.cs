@@ -53,8 +53,15 @@ internal sealed class Admission(LeaseServices services, LeaseRequest request)
             bool isThere = next[i].Waiters.Any(one => one.Node == request.Node) || next[i].HolderOf(request.Node) is not null;
             LeaseQueue entered = isThere ? next[i] : next[i].Enter(caller.EnterAt(i, place));
             next[i] = entered.Advance();
-            if (mayWait && request.Conversion is null && entered.Waiters.Length > queues[i].Waiters.Length && !queues[i].HasRoomForTwin(entered.Waiters[^1])
-                && (services.Overflow.IsBehind(request.Resources[i].Path, caller) || (queues[i].IsFull && !next[i].IsReadyFor(request.Node))))
+            if (
+                mayWait
+                && request.Conversion is null
+                && entered.Waiters.Length > queues[i].Waiters.Length
+                && !queues[i].HasRoomForTwin(entered.Waiters[^1])
+                && (
+                    services.Overflow.IsBehind(request.Resources[i].Path, caller) || (queues[i].IsFull && !next[i].IsReadyFor(request.Node))
+                )
+            )
             {
                 (Status, FullPath) = (WaiterStatus.Full, request.Resources[i].Path);
                 return queues;
@@ -64,7 +71,12 @@ internal sealed class Admission(LeaseServices services, LeaseRequest request)
         if (Array.TrueForAll(next, queue => queue.IsReadyFor(request.Node)))
         {
             Status = WaiterStatus.Holder;
-            return [.. next.Select(queue => request.Conversion is null ? queue.Take(request.Node) : queue.Convert(request.Node, request.Conversion.Rewrite))];
+            return
+            [
+                .. next.Select(queue =>
+                    request.Conversion is null ? queue.Take(request.Node) : queue.Convert(request.Node, request.Conversion.Rewrite)
+                ),
+            ];
         }
 
         if (Array.Exists(next, queue => queue.Holders.Count(one => one.Grant is not null) >= LeaseQueue.MaxGrants))

@@ -23,23 +23,38 @@ internal sealed class BoundKeys
     internal static async Task<BoundKeys> ReadAsync(RecipeServices services, IReadOnlyList<string> holders, Deadline deadline)
     {
         var bound = new BoundKeys(services);
-        await services.Store.ReadAsync(
-            async (client, token) =>
-            {
-                bound._keys.Clear();
-                DirectoryListing?[] listings = await services.Reads.ListAsync(client, holders, latest: true, token).ConfigureAwait(false);
-                (string Binding, string Key)[] all =
-                [
-                    .. holders.Zip(listings).SelectMany(one => (one.Second?.Names ?? [])
-                        .Select(name => ($"{one.First}/{name}", $"{services.Options.Root}/{ConfigKind.Instance.Name}/{name}"))),
-                ];
-                NodeData?[] nodes = await services.Reads.GetDataAsync(client, [.. all.Select(one => one.Key)], latest: false, token).ConfigureAwait(false);
-                bound._keys.AddRange(all.Zip(nodes, (one, node) => (one.Binding, one.Key, ConfigKind.Instance.TryParse(node) ?? default)));
-                bound._contenders = await BoundContender.ReadAsync(
-                    services.Reads, client, [.. all.Select(one => one.Binding).Where(BoundContender.IsBinding)], token).ConfigureAwait(false);
-                return true;
-            },
-            deadline).ConfigureAwait(false);
+        await services
+            .Store.ReadAsync(
+                async (client, token) =>
+                {
+                    bound._keys.Clear();
+                    DirectoryListing?[] listings = await services
+                        .Reads.ListAsync(client, holders, latest: true, token)
+                        .ConfigureAwait(false);
+                    (string Binding, string Key)[] all =
+                    [
+                        .. holders
+                            .Zip(listings)
+                            .SelectMany(one =>
+                                (one.Second?.Names ?? []).Select(name =>
+                                    ($"{one.First}/{name}", $"{services.Options.Root}/{ConfigKind.Instance.Name}/{name}")
+                                )
+                            ),
+                    ];
+                    NodeData?[] nodes = await services
+                        .Reads.GetDataAsync(client, [.. all.Select(one => one.Key)], latest: false, token)
+                        .ConfigureAwait(false);
+                    bound._keys.AddRange(
+                        all.Zip(nodes, (one, node) => (one.Binding, one.Key, ConfigKind.Instance.TryParse(node) ?? default))
+                    );
+                    bound._contenders = await BoundContender
+                        .ReadAsync(services.Reads, client, [.. all.Select(one => one.Binding).Where(BoundContender.IsBinding)], token)
+                        .ConfigureAwait(false);
+                    return true;
+                },
+                deadline
+            )
+            .ConfigureAwait(false);
         return bound;
     }
 

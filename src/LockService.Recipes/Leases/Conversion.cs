@@ -20,13 +20,15 @@ internal sealed class Conversion
     internal Rewrite? Rewrite { get; private set; }
 
     /// <summary>Reads the lease once more: it was renewed meanwhile, or has aged.</summary>
-    internal async Task LookAsync(Deadline deadline) => TakeIn((await new LeaseReader(_services).FindAsync([Lease], deadline).ConfigureAwait(false))[0]);
+    internal async Task LookAsync(Deadline deadline) =>
+        TakeIn((await new LeaseReader(_services).FindAsync([Lease], deadline).ConfigureAwait(false))[0]);
 
     private void TakeIn(SeenLease? seen)
     {
         var renewal = new Renewal(_services, Lease, new RenewTerms(Ttl: null, MayShorten: false), record: null);
-        Rewrite = seen is not null && renewal.Prolong(seen.Held.Record, seen.Version) is var (renewed, _)
-            ? new Rewrite(seen.Version, renewed with { Mode = _mode, IsConverted = true })
-            : null;
+        Rewrite =
+            seen is not null && renewal.Prolong(seen.Held.Record, seen.Version) is var (renewed, _)
+                ? new Rewrite(seen.Version, renewed with { Mode = _mode, IsConverted = true })
+                : null;
     }
 }

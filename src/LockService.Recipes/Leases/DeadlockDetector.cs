@@ -49,8 +49,20 @@ internal sealed class DeadlockDetector(LeaseServices services)
     internal async Task<IReadOnlyList<string>?> FindAsync(LeaseRequest request, LeaseQueue[] seen, CancellationToken cancellation)
     {
         string owner = request.Options.Owner;
-        WaitEdge[] before = [.. request.Resources.Zip(seen).SelectMany((one, i) => WaitEdge.Of(
-            one.First.Name, one.Second.Leave(request.Node).Enter(request.WaiterAt(i, "")), services.Clock.GetUtcNow())).Where(edge => edge.Waiter == request.Node)];
+        WaitEdge[] before =
+        [
+            .. request
+                .Resources.Zip(seen)
+                .SelectMany(
+                    (one, i) =>
+                        WaitEdge.Of(
+                            one.First.Name,
+                            one.Second.Leave(request.Node).Enter(request.WaiterAt(i, "")),
+                            services.Clock.GetUtcNow()
+                        )
+                )
+                .Where(edge => edge.Waiter == request.Node),
+        ];
         try
         {
             (List<WaitEdge> all, _) = await RecentEdgesAsync().WaitAsync(s_patience, services.Clock, cancellation).ConfigureAwait(false);
@@ -62,8 +74,10 @@ internal sealed class DeadlockDetector(LeaseServices services)
 
             // Also that the first one on the way is still before them: it may have left since, and only then have begun to wait.
             WaitEdge first = before.First(edge => edge.Wait.Blocker == way[0].Wait.Waiter);
-            bool isCaught = await IsThereAsync([first with { Waiter = first.Blocker }, .. way], cancellation).MayBeAbandoned()
-                .WaitAsync(s_patience, services.Clock, cancellation).ConfigureAwait(false);
+            bool isCaught = await IsThereAsync([first with { Waiter = first.Blocker }, .. way], cancellation)
+                .MayBeAbandoned()
+                .WaitAsync(s_patience, services.Clock, cancellation)
+                .ConfigureAwait(false);
             return isCaught ? [owner, .. way.Select(edge => edge.Wait.Waiter), owner] : null;
         }
         catch (Exception e) when (e is TimeoutException or StoreUnavailableException)
@@ -78,9 +92,7 @@ internal sealed class DeadlockDetector(LeaseServices services)
         lock (_turn)
         {
             bool isFresh = _latest is { IsCompletedSuccessfully: true } && services.Clock.GetTimestamp() < Volatile.Read(ref _usedUntil);
-            return isFresh || _latest is { IsCompleted: false }
-                ? _latest!
-                : _latest = LookAsync().MayBeAbandoned();
+            return isFresh || _latest is { IsCompleted: false } ? _latest! : _latest = LookAsync().MayBeAbandoned();
         }
 
         async Task<(List<WaitEdge>, bool)> LookAsync()
@@ -96,8 +108,11 @@ internal sealed class DeadlockDetector(LeaseServices services)
     private async Task<(List<WaitEdge> Edges, bool IsTruncated)> ReadEdgesAsync(Func<string, bool> isWanted, CancellationToken cancellation)
     {
         var edges = new List<WaitEdge>();
-        await foreach (IEnumerable<(string Name, DocumentNode<LeaseQueue?> Document)> some in Locks
-            .ReadAllAsync(names => names.Where(name => ResourceName.IsValid(name) && isWanted(name)), (_, _) => { }, cancellation).ConfigureAwait(false))
+        await foreach (
+            IEnumerable<(string Name, DocumentNode<LeaseQueue?> Document)> some in Locks
+                .ReadAllAsync(names => names.Where(name => ResourceName.IsValid(name) && isWanted(name)), (_, _) => { }, cancellation)
+                .ConfigureAwait(false)
+        )
         {
             if (edges.Count >= MaxWaits)
             {
@@ -114,13 +129,17 @@ internal sealed class DeadlockDetector(LeaseServices services)
     /// <summary>Whether all who wait there are still there, and those for whom they wait.</summary>
     private async Task<bool> IsThereAsync(IReadOnlyList<WaitEdge> edges, CancellationToken cancellation)
     {
-        bool[] present = await Task.WhenAll(edges.Select(async edge =>
-        {
-            LeaseQueue queue = await services.Of(LeaseKind.Lock).ReadAsync(edge.Lock, cancellation).ConfigureAwait(false);
-            return IsIn(queue, edge.Waiter) && IsIn(queue, edge.Blocker);
-        })).ConfigureAwait(false);
+        bool[] present = await Task.WhenAll(
+                edges.Select(async edge =>
+                {
+                    LeaseQueue queue = await services.Of(LeaseKind.Lock).ReadAsync(edge.Lock, cancellation).ConfigureAwait(false);
+                    return IsIn(queue, edge.Waiter) && IsIn(queue, edge.Blocker);
+                })
+            )
+            .ConfigureAwait(false);
         return Array.TrueForAll(present, one => one);
     }
 
-    private static bool IsIn(LeaseQueue queue, string node) => queue.HolderOf(node) is not null || queue.Waiters.Any(one => one.Node == node);
+    private static bool IsIn(LeaseQueue queue, string node) =>
+        queue.HolderOf(node) is not null || queue.Waiters.Any(one => one.Node == node);
 }

@@ -54,12 +54,14 @@ internal sealed class DeadlockSearch
     internal IEnumerable<IReadOnlyList<WaitEdge>> FindAll()
     {
         var told = new HashSet<string>(StringComparer.Ordinal);
-        return Search().Where(deadlock =>
-        {
-            bool isNew = !deadlock.Any(edge => told.Contains(edge.Wait.Waiter));
-            told.UnionWith(deadlock.Select(edge => edge.Wait.Waiter));
-            return isNew;
-        }).Take(MaxDeadlocks);
+        return Search()
+            .Where(deadlock =>
+            {
+                bool isNew = !deadlock.Any(edge => told.Contains(edge.Wait.Waiter));
+                told.UnionWith(deadlock.Select(edge => edge.Wait.Waiter));
+                return isNew;
+            })
+            .Take(MaxDeadlocks);
     }
 
     /// <summary>Goes from waiter to blocker as far as it gets, and back. Whoever is met again while on the way is in a deadlock.</summary>

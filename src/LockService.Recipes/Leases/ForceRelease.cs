@@ -11,7 +11,12 @@ namespace LockService.Recipes.Leases;
 /// <remarks>
 /// A lease that is on other locks, too, ends on all of them. Only those are meant that were there at the first look: a later holder may have got the lock meanwhile.
 /// </remarks>
-internal sealed partial class ForceRelease(LeaseServices services, LeaseResource resource, ForceReleaseOptions options, OutcomeRecord? record)
+internal sealed partial class ForceRelease(
+    LeaseServices services,
+    LeaseResource resource,
+    ForceReleaseOptions options,
+    OutcomeRecord? record
+)
 {
     /// <summary>Leases that one write ends, so that it stays far below the 1 MiB that ZooKeeper takes.</summary>
     private const int MaxAtOnce = 100;
@@ -49,33 +54,61 @@ internal sealed partial class ForceRelease(LeaseServices services, LeaseResource
     {
         LeaseRecord?[] records = await ReadAsync([.. holders.Select(one => resource.Child(one.Node))], deadline).ConfigureAwait(false);
         LeaseRecord?[] primaries = await ReadAsync(
-            [.. holders.Zip(records, (one, read) => (read?.Primary is { } primary ? resource.Beside(primary) : resource).Child(one.Node))], deadline).ConfigureAwait(false);
+                [
+                    .. holders.Zip(records, (one, read) =>
+                        (read?.Primary is { } primary ? resource.Beside(primary) : resource).Child(one.Node)
+                    ),
+                ],
+                deadline
+            )
+            .ConfigureAwait(false);
         return [.. holders.Zip(primaries, (holder, lease) => new Victim(holder, lease))];
     }
 
-    private async Task<LeaseRecord?[]> ReadAsync(string[] paths, Deadline deadline) => [.. (await services.Store.ReadAsync(
-        (client, token) => services.Reads.GetDataAsync(client, paths, latest: false, token), deadline).ConfigureAwait(false)).Select(node => node is null ? null : LeaseRecord.Parse(node.Data))];
+    private async Task<LeaseRecord?[]> ReadAsync(string[] paths, Deadline deadline) =>
+        [
+            .. (
+                await services
+                    .Store.ReadAsync((client, token) => services.Reads.GetDataAsync(client, paths, latest: false, token), deadline)
+                    .ConfigureAwait(false)
+            ).Select(node => node is null ? null : LeaseRecord.Parse(node.Data)),
+        ];
 
     private async Task EndAsync(Victim[] victims, OutcomeRecord? withRecord, Deadline deadline)
     {
         string[] names = [.. victims.SelectMany(one => one.Names).Append(resource.Name).Distinct().Order(StringComparer.Ordinal)];
-        var endings = victims.ToDictionary(one => one.Holder.Node, one => names.Select(name => new Ending(one.Holder.Node, LockEventType.Broken)
-        {
-            Delay = one.Lease is { DelayMs: > 0 } lease ? services.DelayAfter(lease) : null,
-            IsSecondary = name != (one.Names.FirstOrDefault() ?? resource.Name),
-        }).ToArray());
+        var endings = victims.ToDictionary(
+            one => one.Holder.Node,
+            one =>
+                names
+                    .Select(name => new Ending(one.Holder.Node, LockEventType.Broken)
+                    {
+                        Delay = one.Lease is { DelayMs: > 0 } lease ? services.DelayAfter(lease) : null,
+                        IsSecondary = name != (one.Names.FirstOrDefault() ?? resource.Name),
+                    })
+                    .ToArray()
+        );
         Victim[] ended = [];
-        await services.ChangeAsync(
-            [.. names.Select(name => resource.Beside(name))],
-            queues =>
-            {
-                LeaseQueue own = queues[Array.IndexOf(names, resource.Name)];
-                ended = Array.FindAll(victims, one => own.HolderOf(one.Holder.Node) is not null);
-                return ended.Length == 0 ? queues
-                    : [.. queues.Select((queue, i) => ended.Aggregate(queue, (left, one) => left.End(endings[one.Holder.Node][i])).Advance())];
-            },
-            deadline,
-            withRecord).ConfigureAwait(false);
+        await services
+            .ChangeAsync(
+                [.. names.Select(name => resource.Beside(name))],
+                queues =>
+                {
+                    LeaseQueue own = queues[Array.IndexOf(names, resource.Name)];
+                    ended = Array.FindAll(victims, one => own.HolderOf(one.Holder.Node) is not null);
+                    return ended.Length == 0
+                        ? queues
+                        :
+                        [
+                            .. queues.Select(
+                                (queue, i) => ended.Aggregate(queue, (left, one) => left.End(endings[one.Holder.Node][i])).Advance()
+                            ),
+                        ];
+                },
+                deadline,
+                withRecord
+            )
+            .ConfigureAwait(false);
         if (ended.Length > 0)
         {
             string reason = options.Reason is null ? "none given" : Printable(options.Reason);
@@ -85,11 +118,18 @@ internal sealed partial class ForceRelease(LeaseServices services, LeaseResource
 
     private static string Describe(Victim[] victims)
     {
-        IEnumerable<string> named = victims.Take(MaxNamed).Select(one => string.Create(
-            CultureInfo.InvariantCulture,
-            $"{(one.Holder.IsDelay ? "lock delay after " : "")}'{Printable(one.Holder.Owner)}'{(one.Lease?.Principal is { } principal ? $" of {principal}" : "")} ({one.Holder.Mode.ToString().ToLowerInvariant()}, token {one.Holder.Token})"));
+        IEnumerable<string> named = victims
+            .Take(MaxNamed)
+            .Select(one =>
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{(one.Holder.IsDelay ? "lock delay after " : "")}'{Printable(one.Holder.Owner)}'{(one.Lease?.Principal is { } principal ? $" of {principal}" : "")} ({one.Holder.Mode.ToString().ToLowerInvariant()}, token {one.Holder.Token})"
+                )
+            );
         string all = string.Join(", ", named);
-        return victims.Length <= MaxNamed ? all : string.Create(CultureInfo.InvariantCulture, $"{all} and {victims.Length - MaxNamed} more");
+        return victims.Length <= MaxNamed
+            ? all
+            : string.Create(CultureInfo.InvariantCulture, $"{all} and {victims.Length - MaxNamed} more");
     }
 
     /// <summary>One line stays one line, whatever callers have called themselves.</summary>
@@ -105,7 +145,11 @@ internal sealed partial class ForceRelease(LeaseServices services, LeaseResource
 
     private static partial class Log
     {
-        [LoggerMessage(50, LogLevel.Warning, "The {Kind} '{Name}' was force-released by {Caller}, reason: {Reason}; it was held by {Holders}")]
+        [LoggerMessage(
+            50,
+            LogLevel.Warning,
+            "The {Kind} '{Name}' was force-released by {Caller}, reason: {Reason}; it was held by {Holders}"
+        )]
         internal static partial void Released(ILogger logger, string kind, string name, string caller, string reason, string holders);
     }
 }

@@ -24,7 +24,8 @@ internal sealed class GrantNews : IAsyncDisposable
     {
         _services = services;
         _loop.RunAlways(s_retryPause, services.Clock, RunAsync, reason =>
-            BackgroundFailure.Tell(services.Logger, LogLevel.Information, "What other instances grant could not be heard", reason));
+            BackgroundFailure.Tell(services.Logger, LogLevel.Information, "What other instances grant could not be heard", reason)
+        );
     }
 
     /// <summary>How often it began to listen. What was granted before the last time may not have been heard by callers that did not stand in their queues yet.</summary>
@@ -36,7 +37,10 @@ internal sealed class GrantNews : IAsyncDisposable
 
     /// <summary>A node that asks all instances for a pause at a queue, in milliseconds. Zero ends it.</summary>
     internal static string TurnNotice(RecipeServices services, LeaseKind kind, string name, TimeSpan pause) =>
-        string.Create(CultureInfo.InvariantCulture, $"{FolderOf(services)}/{kind.Folder}{Ask}{(int)pause.TotalMilliseconds}{Ask}{ResourceName.ToNode(name)}");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{FolderOf(services)}/{kind.Folder}{Ask}{(int)pause.TotalMilliseconds}{Ask}{ResourceName.ToNode(name)}"
+        );
 
     /// <summary>Reads the queues in which a caller waits, and tells it what has become of it.</summary>
     internal async Task LookAsync(WaitingCaller caller, CancellationToken cancellation)
@@ -47,8 +51,13 @@ internal sealed class GrantNews : IAsyncDisposable
         {
             if (caller.Lease is null && !caller.IsDropped)
             {
-                Tell(caller, await _services.Of(resource.Kind)
-                    .LookAsync(resource.Name, caller.Request.Node, place, deadline, cancellation).ConfigureAwait(false));
+                Tell(
+                    caller,
+                    await _services
+                        .Of(resource.Kind)
+                        .LookAsync(resource.Name, caller.Request.Node, place, deadline, cancellation)
+                        .ConfigureAwait(false)
+                );
             }
         }
     }
@@ -59,7 +68,10 @@ internal sealed class GrantNews : IAsyncDisposable
         string node = caller.Request.Node;
         if (queue.HolderOf(node) is { } holder)
         {
-            caller.Grant(new HeldLease(caller.Request.RecordAt(0) with { PoolMembers = holder.Members }, holder.Token), _services.Lanes.SendTimes.Before(holder.Token));
+            caller.Grant(
+                new HeldLease(caller.Request.RecordAt(0) with { PoolMembers = holder.Members }, holder.Token),
+                _services.Lanes.SendTimes.Before(holder.Token)
+            );
         }
         else if (queue.Waiters.FirstOrDefault(one => one.Node == node) is not { IsCalled: false })
         {
@@ -70,7 +82,9 @@ internal sealed class GrantNews : IAsyncDisposable
     private async Task RunAsync(CancellationToken stop)
     {
         ZooKeeperClient client = await _services.Sessions.ConnectedAsync(stop).ConfigureAwait(false);
-        using PersistentWatch watch = await client.AddWatchAsync(FolderOf(_services), WatchScope.Subtree, cancellation: stop).ConfigureAwait(false);
+        using PersistentWatch watch = await client
+            .AddWatchAsync(FolderOf(_services), WatchScope.Subtree, cancellation: stop)
+            .ConfigureAwait(false);
         // Who waits first need not wait for that.
         await _services.Presence.OwnAsync(_services.Lanes.NewDeadline()).ConfigureAwait(false);
         Interlocked.Increment(ref _begun);
@@ -91,7 +105,11 @@ internal sealed class GrantNews : IAsyncDisposable
             {
                 _ = TryHearAsync(client, caller);
             }
-            else if (report.Type == WatchEventType.NodeCreated && name.Split(Ask, 3) is [var folder, var pause, var queue] && int.TryParse(pause, CultureInfo.InvariantCulture, out int ms))
+            else if (
+                report.Type == WatchEventType.NodeCreated
+                && name.Split(Ask, 3) is [var folder, var pause, var queue]
+                && int.TryParse(pause, CultureInfo.InvariantCulture, out int ms)
+            )
             {
                 _services.Of(LeaseKind.Queued.First(kind => kind.Folder == folder)).Queues.HearOfTurn(queue, TimeSpan.FromMilliseconds(ms));
             }

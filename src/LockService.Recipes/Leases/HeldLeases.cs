@@ -42,44 +42,58 @@ internal sealed class HeldLeases(LeaseServices services, LeaseKind kind)
     /// <param name="options">What is asked for.</param>
     /// <param name="cancellation">The caller has left.</param>
     internal Task<AcquireResult> AcquireAsync(
-        IReadOnlyList<LeaseResource> resources, IReadOnlyList<LockMode> modes, AcquireOptions options, CancellationToken cancellation)
+        IReadOnlyList<LeaseResource> resources,
+        IReadOnlyList<LockMode> modes,
+        AcquireOptions options,
+        CancellationToken cancellation
+    )
     {
         long arrived = services.Clock.GetTimestamp();
         return services.Keyed.RunAsync<AcquireResult>(
             options.Key,
             (record, _) => AcquireAsync(resources, modes, options, record, arrived, cancellation),
-            async (outcome, deadline) => await ExtendAsync(outcome, services.Clock.GetElapsedTime(arrived), deadline).ConfigureAwait(false) is { } grant
-                ? (new AcquireResult.Granted(grant), true)
-                : (new AcquireResult.Ended(), false));
+            async (outcome, deadline) =>
+                await ExtendAsync(outcome, services.Clock.GetElapsedTime(arrived), deadline).ConfigureAwait(false) is { } grant
+                    ? (new AcquireResult.Granted(grant), true)
+                    : (new AcquireResult.Ended(), false)
+        );
     }
 
     /// <returns>Null if the lease has ended, or never was.</returns>
     internal Task<LockGrant?> RenewAsync(Lease? lease, RenewTerms terms, KeyedRequest? key, CancellationToken cancellation)
     {
         AcquireOptions.ThrowIfInvalidTtl(terms.Ttl ?? TimeSpan.FromSeconds(30));
-        return GrantAsync(key, (record, deadline) => lease is null
-            ? Task.FromResult<LockGrant?>(null)
-            : new Renewal(services, lease, terms, record).RunAsync(deadline, cancellation));
+        return GrantAsync(key, (record, deadline) =>
+            lease is null ? Task.FromResult<LockGrant?>(null) : new Renewal(services, lease, terms, record).RunAsync(deadline, cancellation)
+        );
     }
 
     /// <summary>Renews the lease of a holder that asks for it once more, never to less than it has.</summary>
     internal async Task<AcquireResult> TakeAgainAsync(Lease? lease, TimeSpan? ttl, KeyedRequest? key, CancellationToken cancellation) =>
-        await RenewAsync(lease, new RenewTerms(ttl, MayShorten: false) { IsTakenAgain = true }, key, cancellation).ConfigureAwait(false) is { } grant
+        await RenewAsync(lease, new RenewTerms(ttl, MayShorten: false) { IsTakenAgain = true }, key, cancellation).ConfigureAwait(false)
+            is { } grant
             ? new AcquireResult.Granted(grant)
             : new AcquireResult.Ended();
 
     /// <summary>Grants a lease, or a longer one, that needs no waiting.</summary>
     /// <returns>Null if there is none to be granted, or if it was granted to an earlier request under the same key, and has ended.</returns>
-    internal Task<LockGrant?> GrantAsync(KeyedRequest? key, Func<OutcomeRecord?, Deadline, Task<LockGrant?>> grant) => services.Keyed.RunAsync(
-        key, grant, async (outcome, deadline) => await ExtendAsync(outcome, waited: TimeSpan.Zero, deadline).ConfigureAwait(false) is { } again ? (again, true) : (null, false));
+    internal Task<LockGrant?> GrantAsync(KeyedRequest? key, Func<OutcomeRecord?, Deadline, Task<LockGrant?>> grant) =>
+        services.Keyed.RunAsync(key, grant, async (outcome, deadline) =>
+            await ExtendAsync(outcome, waited: TimeSpan.Zero, deadline).ConfigureAwait(false) is { } again ? (again, true) : (null, false)
+        );
 
     /// <returns>False if the lease had ended before, or never was.</returns>
-    internal Task<bool> ReleaseAsync(Lease? lease, KeyedRequest? key, Func<LeaseQueue, LeaseQueue>? prefer = null, bool reopens = false) => services.Keyed.RunAsync(
-        key?.Ending(),
-        async (record, deadline) => lease is not null
-            && await FindAsync(lease, deadline).ConfigureAwait(false) is { } held
-            && await services.EndAsync(lease, held, new Ending(lease.Node) { Reopens = reopens }, deadline, record, prefer).ConfigureAwait(false),
-        _ => true);
+    internal Task<bool> ReleaseAsync(Lease? lease, KeyedRequest? key, Func<LeaseQueue, LeaseQueue>? prefer = null, bool reopens = false) =>
+        services.Keyed.RunAsync(
+            key?.Ending(),
+            async (record, deadline) =>
+                lease is not null
+                && await FindAsync(lease, deadline).ConfigureAwait(false) is { } held
+                && await services
+                    .EndAsync(lease, held, new Ending(lease.Node) { Reopens = reopens }, deadline, record, prefer)
+                    .ConfigureAwait(false),
+            _ => true
+        );
 
     /// <summary>Ends all present leases on a resource. Goes on after the caller has left.</summary>
     internal Task ForceReleaseAsync(string name, ForceReleaseOptions options)
@@ -94,11 +108,18 @@ internal sealed class HeldLeases(LeaseServices services, LeaseKind kind)
                 await new ForceRelease(services, resource, options, record).RunAsync(deadline).ConfigureAwait(false);
                 return true;
             },
-            _ => true);
+            _ => true
+        );
     }
 
     private async Task<AcquireResult> AcquireAsync(
-        IReadOnlyList<LeaseResource> resources, IReadOnlyList<LockMode> modes, AcquireOptions options, OutcomeRecord? record, long arrived, CancellationToken cancellation)
+        IReadOnlyList<LeaseResource> resources,
+        IReadOnlyList<LockMode> modes,
+        AcquireOptions options,
+        OutcomeRecord? record,
+        long arrived,
+        CancellationToken cancellation
+    )
     {
         bool isNative = resources.Any(one => services.NativeOf(one) is not null);
         var request = new LeaseRequest(services, kind, resources, modes, options, isNative ? null : record);
@@ -127,9 +148,10 @@ internal sealed class HeldLeases(LeaseServices services, LeaseKind kind)
         try
         {
             AcquireResult here = await acquisition.RunAsync(cancellation).ConfigureAwait(false);
-            return result = isNative && here is AcquireResult.Granted(var grant)
-                ? await new NativeTurn(services, request, record, arrived).TakeAsync(grant, cancellation).ConfigureAwait(false)
-                : here;
+            return result =
+                isNative && here is AcquireResult.Granted(var grant)
+                    ? await new NativeTurn(services, request, record, arrived).TakeAsync(grant, cancellation).ConfigureAwait(false)
+                    : here;
         }
         finally
         {

@@ -46,10 +46,14 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode)
 
     internal static bool IsDelayNode(ReadOnlySpan<char> node) => node.StartsWith(DelayPrefix, StringComparison.Ordinal);
 
-    internal static Holder Of(Waiter waiter, IReadOnlyList<string>? members) => new(waiter.Node, waiter.Lease.Owner, waiter.Lease.Mode)
-    {
-        Permits = waiter.Lease.Permits, Members = members, MinHoldMs = waiter.Lease.MinHoldMs, Grant = waiter,
-    };
+    internal static Holder Of(Waiter waiter, IReadOnlyList<string>? members) =>
+        new(waiter.Node, waiter.Lease.Owner, waiter.Lease.Mode)
+        {
+            Permits = waiter.Lease.Permits,
+            Members = members,
+            MinHoldMs = waiter.Lease.MinHoldMs,
+            Grant = waiter,
+        };
 }
 
 /// <summary>A lease's node is written anew.</summary>

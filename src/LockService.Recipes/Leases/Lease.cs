@@ -24,13 +24,13 @@ internal sealed record Lease(LeaseResource Resource, string Node)
     internal bool IsOfSeveralLocks => Node[0] == LeaseKind.MultiLock.Code;
 
     /// <summary>The lease as its holder is told of it, who counts on it for a time from the sending of the request, plus what was waited.</summary>
-    internal LockGrant ToGrant(LeaseRecord record, long token, TimeSpan ttl, TimeSpan waited, DateTimeOffset expiresAt) => new(
-        Resource.Name, Id, token, record.Mode, record.Owner, ttl, waited, record.Since, expiresAt)
-    {
-        Locks = record.Locks,
-        Permits = record.Permits,
-        PoolMembers = record.PoolMembers,
-    };
+    internal LockGrant ToGrant(LeaseRecord record, long token, TimeSpan ttl, TimeSpan waited, DateTimeOffset expiresAt) =>
+        new(Resource.Name, Id, token, record.Mode, record.Owner, ttl, waited, record.Since, expiresAt)
+        {
+            Locks = record.Locks,
+            Permits = record.Permits,
+            PoolMembers = record.PoolMembers,
+        };
 
     /// <summary>A name for a node that no other one ever has.</summary>
     internal static string NewNode(LeaseKind kind) => kind.Code + Chance.Text(RandomCharacters);

@@ -30,10 +30,15 @@ internal sealed class LeaseBatches(LeaseServices services)
         Dictionary<string, SeenLease> present = await FindAsync(leaseIds, deadline).ConfigureAwait(false);
         var failures = new ConcurrentQueue<CoordinationException>();
         using var limit = new CancellationTokenSource(deadline.Remaining(services.Clock), services.Clock);
-        T?[] served = await Task.WhenAll(leaseIds.Select(leaseId =>
-            present.TryGetValue(leaseId, out SeenLease? lease) ? ServeOneAsync(lease) : Task.FromResult<T?>(null))).ConfigureAwait(false);
+        T?[] served = await Task.WhenAll(
+                leaseIds.Select(leaseId =>
+                    present.TryGetValue(leaseId, out SeenLease? lease) ? ServeOneAsync(lease) : Task.FromResult<T?>(null)
+                )
+            )
+            .ConfigureAwait(false);
         return failures.IsEmpty ? served
-            : failures.All(failure => failure is StoreUnavailableException) && Array.TrueForAll(served, one => one is null) ? throw failures.First()
+            : failures.All(failure => failure is StoreUnavailableException) && Array.TrueForAll(served, one => one is null)
+                ? throw failures.First()
             : throw new EffectUnknownException("Some of the leases may have been served, and others not.", failures.First());
 
         async Task<T?> ServeOneAsync(SeenLease lease)
@@ -74,7 +79,8 @@ internal sealed class LeaseBatches(LeaseServices services)
     {
         Lease[] known = [.. leaseIds.Select(id => Lease.Parse(services.Options.Root, id)).OfType<Lease>()];
         var reader = new LeaseReader(services);
-        SeenLease?[][] seen = await Task.WhenAll(known.Chunk(ReadAtOnce).Select(some => reader.FindAsync(some, deadline))).ConfigureAwait(false);
+        SeenLease?[][] seen = await Task.WhenAll(known.Chunk(ReadAtOnce).Select(some => reader.FindAsync(some, deadline)))
+            .ConfigureAwait(false);
         return seen.SelectMany(some => some).OfType<SeenLease>().ToDictionary(one => one.Lease.Id);
     }
 }

@@ -30,7 +30,8 @@ internal sealed class LeaseDirectory
                 Dependents = _nodes,
                 ReadAtOnce = 100,
             },
-            services);
+            services
+        );
     }
 
     internal DocumentDirectory<LeaseQueue?, bool> Queues { get; }
@@ -50,7 +51,8 @@ internal sealed class LeaseDirectory
         _nodes.Refresh((await Queues.GetAsync(name, cancellation).ConfigureAwait(false)).Content) ?? LeaseQueue.Empty;
 
     /// <summary>The queue in a node that was read.</summary>
-    internal LeaseQueue Parse(NodeData? node) => _nodes.Settle(node is null ? null : LeaseQueue.Parse(node.Data), node?.Stat.ModifiedZxid ?? 0) ?? LeaseQueue.Empty;
+    internal LeaseQueue Parse(NodeData? node) =>
+        _nodes.Settle(node is null ? null : LeaseQueue.Parse(node.Data), node?.Stat.ModifiedZxid ?? 0) ?? LeaseQueue.Empty;
 
     /// <summary>Takes note of the configuration keys that go with a lease which is about to end; null for none.</summary>
     internal void TakeIn(string lease, BoundKeys? bound) => _nodes.TakeIn(lease, bound);
@@ -59,20 +61,24 @@ internal sealed class LeaseDirectory
     internal async Task<LeaseQueue> LookAsync(string name, string waiter, string place, Deadline deadline, CancellationToken cancellation)
     {
         LeaseQueue seen = LeaseQueue.Empty;
-        await Queues.ChangeAsync(
-            name,
-            new DocumentChange<LeaseQueue?, bool>(
-                present =>
-                {
-                    seen = present.Content ?? LeaseQueue.Empty;
-                    return seen.Waiters.Any(one => one.Node == waiter && one.Place != place && one.Place != ParkedWaiters.Nowhere)
-                        ? new(true, seen.Update(waiter, one => one with { Place = place }), true)
-                        : new(false, present.Content, false);
-                },
-                endsWrite: false,
-                deadline,
-                record: null),
-            cancellation).ConfigureAwait(false);
+        await Queues
+            .ChangeAsync(
+                name,
+                new DocumentChange<LeaseQueue?, bool>(
+                    present =>
+                    {
+                        seen = present.Content ?? LeaseQueue.Empty;
+                        return seen.Waiters.Any(one => one.Node == waiter && one.Place != place && one.Place != ParkedWaiters.Nowhere)
+                            ? new(true, seen.Update(waiter, one => one with { Place = place }), true)
+                            : new(false, present.Content, false);
+                    },
+                    endsWrite: false,
+                    deadline,
+                    record: null
+                ),
+                cancellation
+            )
+            .ConfigureAwait(false);
         return seen;
     }
 
@@ -84,28 +90,42 @@ internal sealed class LeaseDirectory
         _services.Parked.Observe(this[name], seen);
         HashSet<string> gone = [.. seen.Waiters.Select(one => one.Place).Where(place => place != ParkedWaiters.Nowhere)];
         gone.ExceptWith(await _services.Presence.LookAsync(deadline).ConfigureAwait(false));
-        await Queues.ChangeAsync(
-            name,
-            new DocumentChange<LeaseQueue?, bool>(
-                present =>
-                {
-                    if (present.Content is not { } queue)
+        await Queues
+            .ChangeAsync(
+                name,
+                new DocumentChange<LeaseQueue?, bool>(
+                    present =>
                     {
-                        return new(false, present.Content, false);
-                    }
+                        if (present.Content is not { } queue)
+                        {
+                            return new(false, present.Content, false);
+                        }
 
-                    // Who is called once more hears of it again.
-                    bool isStuck = queue.Holders.Length == 0 || queue.Waiters.Any(one => gone.Contains(one.Place));
-                    LeaseQueue next = (isStuck ? queue with
-                    {
-                        Keeper = null, Waiters = [.. queue.Waiters.Where(one => !gone.Contains(one.Place)).Select(one => one with { IsCalled = false, IsNamed = false })],
-                    } : queue).Advance();
-                    return new(!ReferenceEquals(next, queue), next, true);
-                },
-                endsWrite: false,
-                deadline,
-                record: null),
-            CancellationToken.None).ConfigureAwait(false);
+                        // Who is called once more hears of it again.
+                        bool isStuck = queue.Holders.Length == 0 || queue.Waiters.Any(one => gone.Contains(one.Place));
+                        LeaseQueue next = (
+                            isStuck
+                                ? queue with
+                                {
+                                    Keeper = null,
+                                    Waiters =
+                                    [
+                                        .. queue
+                                            .Waiters.Where(one => !gone.Contains(one.Place))
+                                            .Select(one => one with { IsCalled = false, IsNamed = false }),
+                                    ],
+                                }
+                                : queue
+                        ).Advance();
+                        return new(!ReferenceEquals(next, queue), next, true);
+                    },
+                    endsWrite: false,
+                    deadline,
+                    record: null
+                ),
+                CancellationToken.None
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Ends what is left of leases that a client has deleted past the service, on this resource or on the one that has the lease.</summary>
@@ -117,11 +137,15 @@ internal sealed class LeaseDirectory
         foreach (Holder holder in (await ReadAsync(name, CancellationToken.None).ConfigureAwait(false)).Holders)
         {
             NodeData?[] nodes = await ReadNodeAsync(resource.Child(holder.Node)).ConfigureAwait(false);
-            if (nodes[0] is { } node
+            if (
+                nodes[0] is { } node
                 && LeaseRecord.Parse(node.Data) is { Primary: { } primary } record
-                && (await ReadNodeAsync(resource.Beside(primary).Child(holder.Node)).ConfigureAwait(false))[0] is null)
+                && (await ReadNodeAsync(resource.Beside(primary).Child(holder.Node)).ConfigureAwait(false))[0] is null
+            )
             {
-                await _services.EndAsync(new Lease(resource, holder.Node), record, new Ending(holder.Node, LockEventType.Expired), deadline).ConfigureAwait(false);
+                await _services
+                    .EndAsync(new Lease(resource, holder.Node), record, new Ending(holder.Node, LockEventType.Expired), deadline)
+                    .ConfigureAwait(false);
             }
         }
 
@@ -149,7 +173,10 @@ internal sealed class LeaseDirectory
         LeaseQueue? queue = LeaseQueue.Parse((await client.GetDataAsync(path, cancellation).ConfigureAwait(false))?.Data ?? default);
         string[] nodes = [.. (queue?.Holders ?? []).Select(one => one.Node), .. queue?.Keeper is { } keeper ? (string[])[keeper] : []];
         Task sync = client.SyncAsync(path, cancellation);
-        Task<ReadBatchResult> reading = client.ReadAsync(nodes.Aggregate(new ReadBatch().GetData(path), (batch, node) => batch.GetData($"{path}/{node}")), cancellation);
+        Task<ReadBatchResult> reading = client.ReadAsync(
+            nodes.Aggregate(new ReadBatch().GetData(path), (batch, node) => batch.GetData($"{path}/{node}")),
+            cancellation
+        );
         await Task.WhenAll(sync, reading).ConfigureAwait(false);
         ReadBatchResult read = await reading.ConfigureAwait(false);
         if (read.Data(0) is not { } present || LeaseQueue.Parse(present.Data) is not { } latest)
@@ -163,7 +190,12 @@ internal sealed class LeaseDirectory
         {
             if (read.Data(i + 1) is null && (latest.Keeper == nodes[i] || latest.HolderOf(nodes[i]) is not null))
             {
-                var record = new LeaseRecord { Owner = latest.HolderOf(nodes[i])?.Owner ?? "", TtlMs = 1, Instance = _services.InstanceId };
+                var record = new LeaseRecord
+                {
+                    Owner = latest.HolderOf(nodes[i])?.Owner ?? "",
+                    TtlMs = 1,
+                    Instance = _services.InstanceId,
+                };
                 unit.Create($"{path}/{nodes[i]}", record.ToBytes(), CreateMode.Persistent);
                 _services.Leases.Observe($"{path}/{nodes[i]}", 0, record.Lease, _services.Expiry);
             }

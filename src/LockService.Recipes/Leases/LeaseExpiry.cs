@@ -12,13 +12,25 @@ internal sealed class LeaseExpiry(LeaseServices services) : ILeaseKind
     {
         string resource = LeaseResource.PathOf(path);
         string folder = LeaseResource.NameOf(LeaseResource.PathOf(resource));
-        var lease = new Lease(new LeaseResource(services.Options.Root, LeaseKind.All.First(kind => kind.Folder == folder), LeaseResource.NameOf(resource)), LeaseResource.NameOf(path));
+        var lease = new Lease(
+            new LeaseResource(services.Options.Root, LeaseKind.All.First(kind => kind.Folder == folder), LeaseResource.NameOf(resource)),
+            LeaseResource.NameOf(path)
+        );
         if (Keeper.IsTimed(lease.Node))
         {
             await services.Of(lease.Resource.Kind).ReviveAsync(lease.Resource.Name, services.Lanes.NewDeadline()).ConfigureAwait(false);
         }
-        else if (!await services.EndAsync(lease, LeaseRecord.Parse(node.Data)!, new Ending("", LockEventType.Expired, node.Stat.Version), services.Lanes.NewDeadline()).ConfigureAwait(false)
-            && lease.Resource.Kind != LeaseKind.Group)
+        else if (
+            !await services
+                .EndAsync(
+                    lease,
+                    LeaseRecord.Parse(node.Data)!,
+                    new Ending("", LockEventType.Expired, node.Stat.Version),
+                    services.Lanes.NewDeadline()
+                )
+                .ConfigureAwait(false)
+            && lease.Resource.Kind != LeaseKind.Group
+        )
         {
             await services.Of(lease.Resource.Kind).RemoveStrayAsync(lease, node.Stat.Version).ConfigureAwait(false);
         }

@@ -11,7 +11,8 @@ namespace LockService.Recipes.Leases;
 /// A lease that goes was released, unless a notice went before (<see cref="EndingNotice"/>). Of one that has gone before it was read nobody can tell whose it was:
 /// listeners are told the present state instead.
 /// </remarks>
-internal sealed class LeaseFeed<TEvent>(LeaseServices services, LeaseResource resource, Func<LockEvent, TEvent?> translate) : Feed<TEvent>(services, resource.Path)
+internal sealed class LeaseFeed<TEvent>(LeaseServices services, LeaseResource resource, Func<LockEvent, TEvent?> translate)
+    : Feed<TEvent>(services, resource.Path)
     where TEvent : CoordinationEvent
 {
     private readonly Dictionary<string, Known> _known = [];
@@ -64,8 +65,11 @@ internal sealed class LeaseFeed<TEvent>(LeaseServices services, LeaseResource re
                     Tell(LockEventType.Acquired, granted);
                     Announce(granted, latest);
                     break;
-                case WatchEventType.NodeDataChanged when node is not null && _known.TryGetValue(name, out Known? known) && node.Stat.Version > known.Version
-                    && LeaseRecord.Parse(node.Data) is { } renewed:
+                case WatchEventType.NodeDataChanged
+                    when node is not null
+                        && _known.TryGetValue(name, out Known? known)
+                        && node.Stat.Version > known.Version
+                        && LeaseRecord.Parse(node.Data) is { } renewed:
                     _known[name] = See(name, node, renewed);
                     Tell(LockEventType.Renewed, _known[name]);
                     break;
@@ -118,7 +122,8 @@ internal sealed class LeaseFeed<TEvent>(LeaseServices services, LeaseResource re
     }
 
     /// <summary>Nobody waits for membership of a group.</summary>
-    private LeaseQueue QueueIn(NodeData? node) => resource.Kind == LeaseKind.Group ? LeaseQueue.Empty : services.Of(resource.Kind).Parse(node);
+    private LeaseQueue QueueIn(NodeData? node) =>
+        resource.Kind == LeaseKind.Group ? LeaseQueue.Empty : services.Of(resource.Kind).Parse(node);
 
     private Known See(string name, NodeData node, LeaseRecord record)
     {
@@ -155,8 +160,10 @@ internal sealed class LeaseFeed<TEvent>(LeaseServices services, LeaseResource re
         }
     }
 
-    private IEnumerable<(Known Known, TimeSpan Left)> Untold() => _known.Values.Where(known => !known.IsTold)
-        .Select(known => (known, Remaining(known) - (known.Record.Lease * services.Options.ExpiringSoonPercent / 100)));
+    private IEnumerable<(Known Known, TimeSpan Left)> Untold() =>
+        _known
+            .Values.Where(known => !known.IsTold)
+            .Select(known => (known, Remaining(known) - (known.Record.Lease * services.Options.ExpiringSoonPercent / 100)));
 
     private TimeSpan Remaining(Known known) => services.Leases.Remaining(resource.Child(known.Node)) ?? known.Record.Lease;
 

@@ -17,15 +17,23 @@ internal sealed class LeaseListing(LeaseServices services, LeaseKind kind, bool 
         string? next = after;
         for (int i = 0; i < MaxPages && next is not null && held.Count < limit; i++)
         {
-            Page<(string Name, DocumentNode<LeaseQueue?> Document)> page = await services.Of(kind).Queues
-                .ListAsync(new ListPage(prefix, next, limit - held.Count), cancellation).ConfigureAwait(false);
-            held.AddRange(await reader.DescribeAsync(
-                [
-                    .. page.Items.Where(one => one.Document.Content is { Limit: not null } or { Holders: [{ IsDelay: false }, ..] })
-                        .Select(one => (services.Of(kind)[one.Name], one.Document.Content!)),
-                ],
-                withWaiters,
-                cancellation).ConfigureAwait(false));
+            Page<(string Name, DocumentNode<LeaseQueue?> Document)> page = await services
+                .Of(kind)
+                .Queues.ListAsync(new ListPage(prefix, next, limit - held.Count), cancellation)
+                .ConfigureAwait(false);
+            held.AddRange(
+                await reader
+                    .DescribeAsync(
+                        [
+                            .. page
+                                .Items.Where(one => one.Document.Content is { Limit: not null } or { Holders: [{ IsDelay: false }, ..] })
+                                .Select(one => (services.Of(kind)[one.Name], one.Document.Content!)),
+                        ],
+                        withWaiters,
+                        cancellation
+                    )
+                    .ConfigureAwait(false)
+            );
             next = page.Next;
         }
 

@@ -29,22 +29,29 @@ internal sealed class LeaseMetrics
             "s",
             "Time from a request to the lease that it got, by kind; the count is that of grants",
             null,
-            new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.005, 0.02, 0.1, 0.5, 1, 5, 15, 60, 300] });
+            new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.005, 0.02, 0.1, 0.5, 1, 5, 15, 60, 300] }
+        );
         _held = meter.CreateHistogram(
             "lockservice.leases.hold",
             "s",
             "How long leases were held that ended through this instance, by kind, if it knew them before",
             null,
-            new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.01, 0.1, 1, 10, 30, 60, 300, 1_800, 7_200] });
+            new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.01, 0.1, 1, 10, 30, 60, 300, 1_800, 7_200] }
+        );
 
         // These are there with 0 from the beginning: an alert sees the first event only if there was a value before it.
         meter.CreateObservableCounter(
-            "lockservice.leases.refused", () => series.Select(kind => kind.MeasureRefused()), "{request}", "Requests for a lease that did not get it in time, by kind");
+            "lockservice.leases.refused",
+            () => series.Select(kind => kind.MeasureRefused()),
+            "{request}",
+            "Requests for a lease that did not get it in time, by kind"
+        );
         meter.CreateObservableCounter(
             "lockservice.leases.ended",
             () => series.SelectMany(kind => s_ends.Select(kind.MeasureEnded)),
             "{lease}",
-            "Leases that ended through this instance, by kind and reason: released, expired, broken");
+            "Leases that ended through this instance, by kind and reason: released, expired, broken"
+        );
     }
 
     /// <summary>What was used most lately.</summary>
@@ -68,7 +75,13 @@ internal sealed class LeaseMetrics
             Interlocked.Increment(ref KindOf(request.Resources[0].Path).Refused);
         }
 
-        var usage = new HotUsage(isGranted ? 1 : 0, isRefused ? 1 : 0, hasQueued ? 1 : 0, hasQueued ? waited : TimeSpan.Zero, TimeSpan.Zero);
+        var usage = new HotUsage(
+            isGranted ? 1 : 0,
+            isRefused ? 1 : 0,
+            hasQueued ? 1 : 0,
+            hasQueued ? waited : TimeSpan.Zero,
+            TimeSpan.Zero
+        );
         foreach (LeaseResource resource in request.Resources)
         {
             Hot.Add(resource.Path, usage);
@@ -131,11 +144,14 @@ internal sealed class LeaseMetrics
 
         internal bool IsRanked => kind != LeaseKind.Group;
 
-        internal KeyValuePair<string, object?>[] Tags { get; } = label is null ? [new("kind", kind.Folder)] : [new("kind", kind.Folder), new(NameLabels.Tag, label)];
+        internal KeyValuePair<string, object?>[] Tags { get; } =
+            label is null ? [new("kind", kind.Folder)] : [new("kind", kind.Folder), new(NameLabels.Tag, label)];
 
-        internal Dictionary<string, KindCounts> Named { get; } = label is null ? labels.All.ToDictionary(one => one, one => new KindCounts(kind, labels, one)) : [];
+        internal Dictionary<string, KindCounts> Named { get; } =
+            label is null ? labels.All.ToDictionary(one => one, one => new KindCounts(kind, labels, one)) : [];
 
-        internal KindCounts Of(ReadOnlySpan<char> node) => Named.Count > 0 && labels.Find(ResourceName.OfNode(node.ToString())) is { } found ? Named[found] : this;
+        internal KindCounts Of(ReadOnlySpan<char> node) =>
+            Named.Count > 0 && labels.Find(ResourceName.OfNode(node.ToString())) is { } found ? Named[found] : this;
 
         internal Measurement<long> MeasureRefused() => new(Interlocked.Read(ref Refused), Tags);
 

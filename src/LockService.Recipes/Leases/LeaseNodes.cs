@@ -61,8 +61,12 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
         return isSame ? content : content with { Waiters = [.. waiters] };
     }
 
-    internal override bool IsAboutToChange(string path, LeaseQueue? content) => content is not null
-        && (content.Waiters.Any(one => services.Callers.Find(one.Node) is not null) || content.Holders.Any(one => services.Leases.IsObserved($"{path}/{one.Node}")));
+    internal override bool IsAboutToChange(string path, LeaseQueue? content) =>
+        content is not null
+        && (
+            content.Waiters.Any(one => services.Callers.Find(one.Node) is not null)
+            || content.Holders.Any(one => services.Leases.IsObserved($"{path}/{one.Node}"))
+        );
 
     internal override LeaseQueue? Seal(LeaseQueue? content)
     {
@@ -80,32 +84,59 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
                 Value = content.Value ?? content.Holders[^1].Grant?.Lease.Value,
                 Holders =
                 [
-                    .. content.Holders.Select(one => one.Grant is { } grant
-                        ? one with
-                        {
-                            HeldFrom = grant.Lease.MinHoldMs == 0 ? one.HeldFrom : services.Time.IsKnown ? services.Time.Now : 0,
-                            Grant = grant with { Lease = grant.Lease with { Since = now, PoolMembers = one.Members }, SentAt = services.Clock.GetTimestamp() },
-                        }
-                        : one),
+                    .. content.Holders.Select(one =>
+                        one.Grant is { } grant
+                            ? one with
+                            {
+                                HeldFrom =
+                                    grant.Lease.MinHoldMs == 0 ? one.HeldFrom
+                                    : services.Time.IsKnown ? services.Time.Now
+                                    : 0,
+                                Grant = grant with
+                                {
+                                    Lease = grant.Lease with { Since = now, PoolMembers = one.Members },
+                                    SentAt = services.Clock.GetTimestamp(),
+                                },
+                            }
+                            : one
+                    ),
                 ],
             };
         }
 
         bool isNeeded = content.Holders.Length == 0 && !content.IsVacant;
         bool isTimed = content.Waiters.Length > 0;
-        return content.Keeper is { } keeper && isNeeded && Keeper.IsTimed(keeper) == isTimed ? content
-            : content with { Keeper = isNeeded ? Keeper.New(isTimed) : null };
+        return content.Keeper is { } keeper && isNeeded && Keeper.IsTimed(keeper) == isTimed
+            ? content
+            : content with
+            {
+                Keeper = isNeeded ? Keeper.New(isTimed) : null,
+            };
     }
 
-    internal override LeaseQueue? Settle(LeaseQueue? content, long zxid) => content is null ? null : content with
-    {
-        Endings = [],
-        Dropped = [],
-        Limit = content.Limit is { IsSet: true, SetBy: 0 } limit ? limit with { SetBy = zxid } : content.Limit,
-        Holders = content.Holders.Any(one => one.Token == 0 || one.Grant is not null)
-            ? [.. content.Holders.Select(one => one with { Token = one.Token == 0 ? zxid : one.Token, Grant = null, Record = null, Rewrite = null })]
-            : content.Holders,
-    };
+    internal override LeaseQueue? Settle(LeaseQueue? content, long zxid) =>
+        content is null
+            ? null
+            : content with
+            {
+                Endings = [],
+                Dropped = [],
+                Limit = content.Limit is { IsSet: true, SetBy: 0 } limit ? limit with { SetBy = zxid } : content.Limit,
+                Holders = content.Holders.Any(one => one.Token == 0 || one.Grant is not null)
+                    ?
+                    [
+                        .. content.Holders.Select(one =>
+                            one with
+                            {
+                                Token = one.Token == 0 ? zxid : one.Token,
+                                Grant = null,
+                                Record = null,
+                                Rewrite = null,
+                            }
+                        ),
+                    ]
+                    : content.Holders,
+            };
 
     internal override void AddTo(AtomicWrite unit, string path, LeaseQueue? before, LeaseQueue? after)
     {
@@ -210,7 +241,14 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
             if (holder.Rewrite is { } rewrite)
             {
                 var held = new HeldLease(rewrite.Record, written.Zxid);
-                services.Leases.Observe($"{path}/{holder.Node}", rewrite.Version + 1, rewrite.Record.Lease, services.Expiry, held, rewrite.Record.Age);
+                services.Leases.Observe(
+                    $"{path}/{holder.Node}",
+                    rewrite.Version + 1,
+                    rewrite.Record.Lease,
+                    services.Expiry,
+                    held,
+                    rewrite.Record.Age
+                );
                 services.Callers.Find(holder.Grant!.Node)?.Grant(held, holder.Grant.SentAt);
             }
             else if (holder.Grant is { Lease.Primary: null } grant && services.Callers.Find(holder.Node) is { } caller)
@@ -268,29 +306,48 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
             {
                 await services.Keyed.EnsureShardAsync(folder, deadline).ConfigureAwait(false);
             }
-            else if (after.Holders.Select(one => one.Grant).OfType<Waiter>().Concat(after.Waiters)
-                .FirstOrDefault(one => one.Key is { } key && failed.EndsWith(key.Name, StringComparison.Ordinal)) is { } twin)
+            else if (
+                after
+                    .Holders.Select(one => one.Grant)
+                    .OfType<Waiter>()
+                    .Concat(after.Waiters)
+                    .FirstOrDefault(one => one.Key is { } key && failed.EndsWith(key.Name, StringComparison.Ordinal)) is
+                { } twin
+            )
             {
                 // Another instance has carried the request out. Its caller is told what came of that.
                 Note(_gone, twin.Node, true);
                 services.Callers.Find(twin.Node)?.Call(isDropped: true);
             }
         }
-        else if (refusal.Error == ErrorCode.NoNode && (folder == GrantNews.FolderOf(services) || folder == BrokenLeaseFeed.FolderOf(services)))
+        else if (
+            refusal.Error == ErrorCode.NoNode
+            && (folder == GrantNews.FolderOf(services) || folder == BrokenLeaseFeed.FolderOf(services))
+        )
         {
-            await services.Store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, folder, default, token), deadline).ConfigureAwait(false);
+            await services
+                .Store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, folder, default, token), deadline)
+                .ConfigureAwait(false);
         }
-        else if (after.Endings.FirstOrDefault(one => one.Version >= 0 && one.Node == LeaseResource.NameOf(failed)) is { } ending && refusal.Error == ErrorCode.BadVersion)
+        else if (
+            after.Endings.FirstOrDefault(one => one.Version >= 0 && one.Node == LeaseResource.NameOf(failed)) is { } ending
+            && refusal.Error == ErrorCode.BadVersion
+        )
         {
             ending.IsRefused = true;
         }
-        else if (after.HolderOf(LeaseResource.NameOf(failed)) is { Rewrite: not null, Grant: { } grant } && refusal.Error == ErrorCode.BadVersion)
+        else if (
+            after.HolderOf(LeaseResource.NameOf(failed)) is { Rewrite: not null, Grant: { } grant }
+            && refusal.Error == ErrorCode.BadVersion
+        )
         {
             await (services.Callers.Find(grant.Node)?.Request.Conversion?.LookAsync(deadline) ?? Task.CompletedTask).ConfigureAwait(false);
         }
         else if (refusal.Error == ErrorCode.NoNode && folder == path)
         {
-            await services.Store.ReadAsync((client, token) => services.Of(kind).RestoreAsync(client, path, token), deadline).ConfigureAwait(false);
+            await services
+                .Store.ReadAsync((client, token) => services.Of(kind).RestoreAsync(client, path, token), deadline)
+                .ConfigureAwait(false);
         }
         else
         {
@@ -310,7 +367,8 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
     /// Whether a lock delay follows a lease, and what goes with the lease stays until that is over. A force-release may have ended it in the same write; and nothing outlasts a
     /// release.
     /// </summary>
-    private static bool IsFollowed(Ending ending, LeaseQueue after) => ending is { Reason: not null, Delay: { } delay } && after.HolderOf(delay.Node) is not null;
+    private static bool IsFollowed(Ending ending, LeaseQueue after) =>
+        ending is { Reason: not null, Delay: { } delay } && after.HolderOf(delay.Node) is not null;
 
     private static void Note<T>(ConcurrentDictionary<string, T> notes, string name, T note)
     {
@@ -334,14 +392,22 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
         if (holder.Rewrite is { } rewrite)
         {
             unit.SetData(lease, rewrite.Record.ToBytes(), rewrite.Version);
-            grant.Key?.AddTo(unit, services.Options.Root, LeaseOutcome.Of(Lease.IdOf(holder.Node, LeaseResource.NameOf(path)), rewrite.Record.TtlMs));
+            grant.Key?.AddTo(
+                unit,
+                services.Options.Root,
+                LeaseOutcome.Of(Lease.IdOf(holder.Node, LeaseResource.NameOf(path)), rewrite.Record.TtlMs)
+            );
             return;
         }
 
         unit.Create(lease, grant.Lease.ToBytes(), CreateMode.Persistent);
         if (grant.Lease.Primary is null)
         {
-            grant.Key?.AddTo(unit, services.Options.Root, LeaseOutcome.Of(Lease.IdOf(holder.Node, LeaseResource.NameOf(path)), grant.Lease.TtlMs));
+            grant.Key?.AddTo(
+                unit,
+                services.Options.Root,
+                LeaseOutcome.Of(Lease.IdOf(holder.Node, LeaseResource.NameOf(path)), grant.Lease.TtlMs)
+            );
         }
 
         if (services.Callers.Find(holder.Node) is null)
@@ -368,8 +434,12 @@ internal sealed class LeaseNodes(LeaseServices services, LeaseKind kind) : Depen
         return
         [
             .. after.Waiters.Where(one => one.IsCalled && former.GetValueOrDefault(one.Node) is not { IsCalled: true }),
-            .. former.Values.ExceptBy(after.Waiters.Select(one => one.Node), one => one.Node)
-                .Where(one => after.Holders.All(holder => holder.Node != one.Node && holder.Grant?.Node != one.Node) && !_gone.ContainsKey(one.Place)).Select(one => one with { IsCalled = false }),
+            .. former
+                .Values.ExceptBy(after.Waiters.Select(one => one.Node), one => one.Node)
+                .Where(one =>
+                    after.Holders.All(holder => holder.Node != one.Node && holder.Grant?.Node != one.Node) && !_gone.ContainsKey(one.Place)
+                )
+                .Select(one => one with { IsCalled = false }),
         ];
     }
 }
@@ -386,5 +456,10 @@ internal static class Keeper
     internal static bool IsTimed(string node) => node.StartsWith(Timed, StringComparison.Ordinal);
 
     internal static LeaseRecord RecordOf(string node, TimeSpan time, string instance) =>
-        new() { Owner = "", TtlMs = IsTimed(node) ? (long)time.TotalMilliseconds : 0, Instance = instance };
+        new()
+        {
+            Owner = "",
+            TtlMs = IsTimed(node) ? (long)time.TotalMilliseconds : 0,
+            Instance = instance,
+        };
 }

@@ -39,7 +39,13 @@ internal sealed class LeaseObserver : TimedLeases, IAsyncDisposable
     private int _endsLeft;
 
     internal LeaseObserver(
-        SessionKeeper sessions, StoreCalls store, SharedClock time, CoordinationOptions options, TimeProvider clock, ILogger<LeaseObserver> logger)
+        SessionKeeper sessions,
+        StoreCalls store,
+        SharedClock time,
+        CoordinationOptions options,
+        TimeProvider clock,
+        ILogger<LeaseObserver> logger
+    )
         : base(sessions, time, clock)
     {
         _sessions = sessions;
@@ -74,7 +80,11 @@ internal sealed class LeaseObserver : TimedLeases, IAsyncDisposable
         if (_sessions.Current.Status.State == SessionState.Connected)
         {
             Volatile.Write(ref _endsLeft, _endsAtOnce);
-            for (int waiting = _ended.Count; waiting > 0 && _endsLeft > 0 && _ended.TryDequeue(out (TimedLease Lease, NodeData Node) next); waiting--)
+            for (
+                int waiting = _ended.Count;
+                waiting > 0 && _endsLeft > 0 && _ended.TryDequeue(out (TimedLease Lease, NodeData Node) next);
+                waiting--
+            )
             {
                 End(next.Lease, next.Node);
             }
@@ -125,7 +135,8 @@ internal sealed class LeaseObserver : TimedLeases, IAsyncDisposable
     }
 
     /// <summary>The lease in the node, which is only read if it is not the known one; null if there is none any more.</summary>
-    private static TimeSpan? TtlOf(TimedLease lease, NodeData node) => node.Stat.Version == lease.Version ? lease.Ttl : lease.Kind.ReadTtl(node);
+    private static TimeSpan? TtlOf(TimedLease lease, NodeData node) =>
+        node.Stat.Version == lease.Version ? lease.Ttl : lease.Kind.ReadTtl(node);
 
     /// <summary>
     /// Ends a lease, unless it was renewed since its node was read. If as many as allowed were ended since the last look, the lease waits for the
@@ -159,7 +170,10 @@ internal sealed class LeaseObserver : TimedLeases, IAsyncDisposable
         catch (Exception e)
         {
             // Not even a fault of ours may keep the lease from ending.
-            ExamineAgain([lease], e is ZooKeeperException or CoordinationException or OperationCanceledException ? e.Message : e.ToString());
+            ExamineAgain(
+                [lease],
+                e is ZooKeeperException or CoordinationException or OperationCanceledException ? e.Message : e.ToString()
+            );
         }
     }
 

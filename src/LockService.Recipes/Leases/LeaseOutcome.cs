@@ -11,7 +11,8 @@ internal sealed record LeaseOutcome(string LeaseId, long TtlMs)
     internal static byte[] Of(string leaseId, long ttlMs) =>
         JsonSerializer.SerializeToUtf8Bytes(new LeaseOutcome(leaseId, ttlMs), LeaseOutcomeJson.Default.LeaseOutcome);
 
-    internal static LeaseOutcome Parse(ReadOnlyMemory<byte> json) => JsonSerializer.Deserialize(json.Span, LeaseOutcomeJson.Default.LeaseOutcome)!;
+    internal static LeaseOutcome Parse(ReadOnlyMemory<byte> json) =>
+        JsonSerializer.Deserialize(json.Span, LeaseOutcomeJson.Default.LeaseOutcome)!;
 
     /// <summary>Hides the secret from logs.</summary>
     public override string ToString() => $"lease of {TtlMs} ms";

@@ -9,7 +9,8 @@ namespace LockService.Recipes.Leases;
 /// <param name="services">Those of all leases.</param>
 /// <param name="lease">The lease.</param>
 /// <param name="queues">The queues of all that it is on, which take part in the change if it is to end the lease; none if it only depends on it.</param>
-internal sealed class LeasePart(LeaseServices services, Lease lease, IReadOnlyList<DocumentParticipant<LeaseQueue?, bool>> queues) : TransactionParticipant(lease.Path)
+internal sealed class LeasePart(LeaseServices services, Lease lease, IReadOnlyList<DocumentParticipant<LeaseQueue?, bool>> queues)
+    : TransactionParticipant(lease.Path)
 {
     /// <summary>The most configuration keys that go with one lease: its end removes them all in its transaction.</summary>
     private const int MaxBoundKeys = 100;
@@ -37,7 +38,8 @@ internal sealed class LeasePart(LeaseServices services, Lease lease, IReadOnlyLi
     /// <exception cref="TooManyBoundKeysException">As many keys go with the lease as may.</exception>
     internal string? Bind(ConfigPart key) =>
         !IsHeld() ? null
-        : key.Look().Content?.Newest.BoundTo != lease.Path && ++_boundKeys > MaxBoundKeys ? throw new TooManyBoundKeysException(MaxBoundKeys)
+        : key.Look().Content?.Newest.BoundTo != lease.Path && ++_boundKeys > MaxBoundKeys
+            ? throw new TooManyBoundKeysException(MaxBoundKeys)
         : lease.Path;
 
     /// <summary>Ends it. The next waiters get what becomes free in the same write.</summary>
@@ -58,11 +60,12 @@ internal sealed class LeasePart(LeaseServices services, Lease lease, IReadOnlyLi
         for (int i = 0; i < queues.Count; i++)
         {
             var ending = new Ending(lease.Node) { IsSecondary = i > 0 };
-            queues[i].Apply(present =>
-            {
-                LeaseQueue queue = present.Content ?? LeaseQueue.Empty;
-                return new(true, queue.End(services.WithRest(queue, ending)).Advance(), true);
-            });
+            queues[i]
+                .Apply(present =>
+                {
+                    LeaseQueue queue = present.Content ?? LeaseQueue.Empty;
+                    return new(true, queue.End(services.WithRest(queue, ending)).Advance(), true);
+                });
         }
 
         return true;

@@ -75,7 +75,8 @@ internal sealed record LeaseQueue
 
     /// <summary>How much of the room for waiters is taken; 1 for all.</summary>
     [JsonIgnore]
-    internal double Filling => Math.Max((double)Waiters.Length / MaxWaiters, Waiters.Length > 16 ? (double)Waiters.Sum(one => one.Bytes) / MaxBytes : 0);
+    internal double Filling =>
+        Math.Max((double)Waiters.Length / MaxWaiters, Waiters.Length > 16 ? (double)Waiters.Sum(one => one.Bytes) / MaxBytes : 0);
 
     /// <summary>Has a semaphore say how many permits there are, if nobody has done so.</summary>
     /// <param name="queue">That of the semaphore.</param>
@@ -96,7 +97,8 @@ internal sealed record LeaseQueue
     /// Whether a newcomer repeats a request that stands here, and may step in although there is no room for others: outside it could not take the place of that one
     /// (<see cref="Pause"/>). A quarter more is allowed for that.
     /// </summary>
-    internal bool HasRoomForTwin(Waiter newcomer) => newcomer.Key is not null && Array.Exists(Waiters, newcomer.MayReplace) && Filling < 1.25;
+    internal bool HasRoomForTwin(Waiter newcomer) =>
+        newcomer.Key is not null && Array.Exists(Waiters, newcomer.MayReplace) && Filling < 1.25;
 
     /// <summary>Adds a newcomer behind all others. One who repeats a request under a key, whose caller is away, takes the place that it has.</summary>
     internal LeaseQueue Enter(Waiter newcomer)
@@ -109,8 +111,14 @@ internal sealed record LeaseQueue
 
         int place = IndexOf(one => one.IsPaused && newcomer.MayReplace(one));
         return place >= 0
-            ? this with { Waiters = [.. Waiters.Take(place), newcomer, .. Waiters.Skip(place + 1)] }
-            : this with { Waiters = newcomer.Converts is null ? [.. Waiters, newcomer] : [newcomer, .. Waiters] };
+            ? this with
+            {
+                Waiters = [.. Waiters.Take(place), newcomer, .. Waiters.Skip(place + 1)],
+            }
+            : this with
+            {
+                Waiters = newcomer.Converts is null ? [.. Waiters, newcomer] : [newcomer, .. Waiters],
+            };
     }
 
     /// <summary>
@@ -118,7 +126,14 @@ internal sealed record LeaseQueue
     /// </summary>
     internal LeaseQueue Advance()
     {
-        if (Waiters.Length == 0 || (!Waiters[0].IsPaused && !Waiters.Any(one => one.IsCalled || one.IsNamed || one.Priority > 0) && !Fits(Waiters[0], [.. Holders])))
+        if (
+            Waiters.Length == 0
+            || (
+                !Waiters[0].IsPaused
+                && !Waiters.Any(one => one.IsCalled || one.IsNamed || one.Priority > 0)
+                && !Fits(Waiters[0], [.. Holders])
+            )
+        )
         {
             return this;
         }
@@ -148,7 +163,9 @@ internal sealed record LeaseQueue
             isOpen &= isNext || waiter.IsPaused;
             if (isNext && !waiter.IsJoint && !waiter.IsNamed)
             {
-                overtakings = served is null ? 0 : PriorityOrder.After(overtakings, waiter, Waiters.FirstOrDefault(one => !one.IsPaused && !served.Contains(one.Node)));
+                overtakings = served is null
+                    ? 0
+                    : PriorityOrder.After(overtakings, waiter, Waiters.FirstOrDefault(one => !one.IsPaused && !served.Contains(one.Node)));
                 served?.Add(waiter.Node);
                 holders.Add(Holder.Of(waiter, Allot(waiter.Lease.Permits, holders)));
                 grants++;
@@ -179,41 +196,73 @@ internal sealed record LeaseQueue
             waiters = [.. Waiters.Select(one => places.GetValueOrDefault(one.Node)).OfType<Waiter>()];
         }
 
-        return !isChanged ? this : this with { Holders = [.. holders], Waiters = [.. waiters], Overtakings = overtakings, Dropped = dropped };
+        return !isChanged
+            ? this
+            : this with
+            {
+                Holders = [.. holders],
+                Waiters = [.. waiters],
+                Overtakings = overtakings,
+                Dropped = dropped,
+            };
     }
 
     /// <summary>Whether a waiter is called, or holds its lease already.</summary>
     internal bool IsReadyFor(string node) => HolderOf(node) is not null || Waiters.Any(one => one.Node == node && one.IsCalled);
 
     /// <summary>Grants its lease to a waiter that is called. That answers the same request of other callers, too.</summary>
-    internal LeaseQueue Take(string node) => IndexOf(one => one.Node == node) is var place and >= 0
-        ? (this with
-        {
-            Holders = [.. Holders, Holder.Of(Waiters[place], members: null)],
-            Waiters = Without(place),
-            Overtakings = PriorityOrder.After(Overtakings, Waiters[place], Waiters.FirstOrDefault(one => !one.IsPaused)),
-        }).Drop(Waiters[place].IsTwinOf)
-        : this;
+    internal LeaseQueue Take(string node) =>
+        IndexOf(one => one.Node == node) is var place and >= 0
+            ? (
+                this with
+                {
+                    Holders = [.. Holders, Holder.Of(Waiters[place], members: null)],
+                    Waiters = Without(place),
+                    Overtakings = PriorityOrder.After(Overtakings, Waiters[place], Waiters.FirstOrDefault(one => !one.IsPaused)),
+                }
+            ).Drop(Waiters[place].IsTwinOf)
+            : this;
 
     /// <summary>Gives the lock of a waiter that is called and has a lease on it already the mode that it wants. Whoever fits beside that gets the lock, too.</summary>
-    internal LeaseQueue Convert(string node, Rewrite? rewrite = null) => IndexOf(one => one.Node == node) is var place and >= 0 && Waiters[place] is var waiter
-        ? (this with
-        {
-            Holders = [.. Holders.Select(one => one.Node == waiter.Converts ? one with { Mode = waiter.Lease.Mode, Token = 0, Grant = waiter, Rewrite = rewrite } : one)],
-            Waiters = Without(place),
-        }).Advance()
-        : this;
+    internal LeaseQueue Convert(string node, Rewrite? rewrite = null) =>
+        IndexOf(one => one.Node == node) is var place and >= 0 && Waiters[place] is var waiter
+            ? (
+                this with
+                {
+                    Holders =
+                    [
+                        .. Holders.Select(one =>
+                            one.Node == waiter.Converts
+                                ? one with
+                                {
+                                    Mode = waiter.Lease.Mode,
+                                    Token = 0,
+                                    Grant = waiter,
+                                    Rewrite = rewrite,
+                                }
+                                : one
+                        ),
+                    ],
+                    Waiters = Without(place),
+                }
+            ).Advance()
+            : this;
 
     /// <summary>Whether somebody else than this holder waits to have the lock in another mode. Each would wait for the other one to go.</summary>
     internal bool IsConvertedBesides(string holder) => Waiters.Any(one => one.Converts is { } other && other != holder);
 
     /// <summary>Takes a waiter out of the queue.</summary>
-    internal LeaseQueue Leave(string node) => IndexOf(one => one.Node == node) is var place and >= 0 ? this with { Waiters = Without(place) } : this;
+    internal LeaseQueue Leave(string node) =>
+        IndexOf(one => one.Node == node) is var place and >= 0 ? this with { Waiters = Without(place) } : this;
 
     /// <summary>Changes what others must know of a waiter.</summary>
-    internal LeaseQueue Update(string node, Func<Waiter, Waiter> change) => IndexOf(one => one.Node == node) is var place and >= 0
-        ? this with { Waiters = [.. Waiters.Take(place), change(Waiters[place]), .. Waiters.Skip(place + 1)] }
-        : this;
+    internal LeaseQueue Update(string node, Func<Waiter, Waiter> change) =>
+        IndexOf(one => one.Node == node) is var place and >= 0
+            ? this with
+            {
+                Waiters = [.. Waiters.Take(place), change(Waiters[place]), .. Waiters.Skip(place + 1)],
+            }
+            : this;
 
     /// <summary>Ends a lease, if it is there. With a lock delay nobody gets the lock until that is over.</summary>
     internal LeaseQueue End(Ending ending)
@@ -252,7 +301,13 @@ internal sealed record LeaseQueue
     {
         int place = IndexOf(one => one.Node == node);
         int twin = place >= 0 && isPaused ? IndexOf(one => one.Node != node && !one.IsPaused && one.MayReplace(Waiters[place])) : -1;
-        return twin > place ? (this with { Waiters = [.. Waiters.Take(place), Waiters[twin], .. Waiters.Skip(place + 1).Where(one => one != Waiters[twin])] })
+        return twin > place
+            ? (
+                this with
+                {
+                    Waiters = [.. Waiters.Take(place), Waiters[twin], .. Waiters.Skip(place + 1).Where(one => one != Waiters[twin])],
+                }
+            )
             : Update(node, one => one with { IsPaused = isPaused });
     }
 
@@ -287,16 +342,22 @@ internal sealed record LeaseQueue
     }
 
     private int HeldBy(IReadOnlyCollection<Holder> holders) =>
-        Limit?.Members is { } members ? holders.Sum(one => one.Members?.Count(members.Contains) ?? one.Permits) : holders.Sum(one => one.Permits);
+        Limit?.Members is { } members
+            ? holders.Sum(one => one.Members?.Count(members.Contains) ?? one.Permits)
+            : holders.Sum(one => one.Permits);
 
-    private string[]? Allot(int permits, List<Holder> holders) => Limit?.Members is { } members
-        ? [.. members.Except(holders.SelectMany(one => one.Members ?? [])).Take(permits)]
-        : null;
+    private string[]? Allot(int permits, List<Holder> holders) =>
+        Limit?.Members is { } members ? [.. members.Except(holders.SelectMany(one => one.Members ?? [])).Take(permits)] : null;
 
     /// <summary>Takes waiters out of the queue that have not asked for it.</summary>
-    private LeaseQueue Drop(Func<Waiter, bool> isDropped) => Waiters.Any(isDropped)
-        ? this with { Waiters = [.. Waiters.Where(one => !isDropped(one))], Dropped = [.. Dropped, .. Waiters.Where(isDropped).Select(one => one.Node)] }
-        : this;
+    private LeaseQueue Drop(Func<Waiter, bool> isDropped) =>
+        Waiters.Any(isDropped)
+            ? this with
+            {
+                Waiters = [.. Waiters.Where(one => !isDropped(one))],
+                Dropped = [.. Dropped, .. Waiters.Where(isDropped).Select(one => one.Node)],
+            }
+            : this;
 
     private Waiter[] Without(int place) => [.. Waiters.Take(place), .. Waiters.Skip(place + 1)];
 

@@ -15,57 +15,99 @@ internal sealed class LeaseReader(LeaseServices services)
     private static readonly Dictionary<string, string> s_noMetadata = [];
 
     /// <summary>Reads the holders and the waiters. Reflects every change acknowledged before the call.</summary>
-    internal async Task<LockState> ReadAsync(LeaseResource resource, CancellationToken cancellation) => await DescribeAsync(
-        resource, await services.Of(resource.Kind).ReadAsync(resource.Name, cancellation).ConfigureAwait(false), withWaiters: true, cancellation).ConfigureAwait(false);
+    internal async Task<LockState> ReadAsync(LeaseResource resource, CancellationToken cancellation) =>
+        await DescribeAsync(
+                resource,
+                await services.Of(resource.Kind).ReadAsync(resource.Name, cancellation).ConfigureAwait(false),
+                withWaiters: true,
+                cancellation
+            )
+            .ConfigureAwait(false);
 
     /// <summary>Describes a queue that was read; the waiters only if they are wanted, otherwise they are counted.</summary>
-    internal async Task<LockState> DescribeAsync(LeaseResource resource, LeaseQueue queue, bool withWaiters, CancellationToken cancellation) =>
-        (await DescribeAsync([(resource, queue)], withWaiters, cancellation).ConfigureAwait(false))[0];
+    internal async Task<LockState> DescribeAsync(
+        LeaseResource resource,
+        LeaseQueue queue,
+        bool withWaiters,
+        CancellationToken cancellation
+    ) => (await DescribeAsync([(resource, queue)], withWaiters, cancellation).ConfigureAwait(false))[0];
 
     /// <summary>Describes queues that were read. All their leases are read together.</summary>
-    internal async Task<LockState[]> DescribeAsync(IReadOnlyList<(LeaseResource Resource, LeaseQueue Queue)> queues, bool withWaiters, CancellationToken cancellation)
+    internal async Task<LockState[]> DescribeAsync(
+        IReadOnlyList<(LeaseResource Resource, LeaseQueue Queue)> queues,
+        bool withWaiters,
+        CancellationToken cancellation
+    )
     {
-        (LeaseResource Resource, Holder Holder)[] holders = [.. queues.SelectMany(one => one.Queue.Holders.Take(MaxHolders).Select(holder => (one.Resource, holder)))];
+        (LeaseResource Resource, Holder Holder)[] holders =
+        [
+            .. queues.SelectMany(one => one.Queue.Holders.Take(MaxHolders).Select(holder => (one.Resource, holder))),
+        ];
         ILookup<string, SeenHolder> leases = holders
             .Zip(await ReadAsync([.. holders.Select(one => one.Resource.Child(one.Holder.Node))], cancellation).ConfigureAwait(false))
             .ToLookup(one => one.First.Resource.Name, one => new SeenHolder(one.First.Holder, one.Second));
-        return await Task.WhenAll(queues.Select(one =>
-        {
-            LockState state = Describe(one.Resource, one.Queue, [.. leases[one.Resource.Name]], withWaiters);
-            return services.NativeOf(one.Resource)?.DescribeAsync(state, one.Queue.Holders.Where(holder => !holder.IsDelay).Select(holder => holder.Node), cancellation)
-                ?? Task.FromResult(state);
-        })).ConfigureAwait(false);
+        return await Task.WhenAll(
+                queues.Select(one =>
+                {
+                    LockState state = Describe(one.Resource, one.Queue, [.. leases[one.Resource.Name]], withWaiters);
+                    return services
+                        .NativeOf(one.Resource)
+                        ?.DescribeAsync(
+                            state,
+                            one.Queue.Holders.Where(holder => !holder.IsDelay).Select(holder => holder.Node),
+                            cancellation
+                        )
+                        ?? Task.FromResult(state);
+                })
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Whether the token is that of a holder at this moment.</summary>
     internal async Task<bool> IsTokenOfHolderAsync(LeaseResource resource, long token, CancellationToken cancellation) =>
-        (await services.Of(resource.Kind).ReadAsync(resource.Name, cancellation).ConfigureAwait(false)).Holders.Any(one => one.Token == token && !one.IsDelay);
+        (await services.Of(resource.Kind).ReadAsync(resource.Name, cancellation).ConfigureAwait(false)).Holders.Any(one =>
+            one.Token == token && !one.IsDelay
+        );
 
     /// <summary>Reads a lease; null if it has ended. Reflects every change acknowledged before the call.</summary>
     internal async Task<(LockHolder Holder, SeenLease Lease)?> FindAsync(Lease lease, CancellationToken cancellation)
     {
-        if ((await FindAsync([lease], services.Lanes.NewDeadline()).MayBeAbandoned().WaitAsync(cancellation).ConfigureAwait(false))[0] is not { } seen)
+        if (
+            (await FindAsync([lease], services.Lanes.NewDeadline()).MayBeAbandoned().WaitAsync(cancellation).ConfigureAwait(false))[0]
+            is not { } seen
+        )
         {
             return null;
         }
 
         LeaseRecord record = seen.Held.Record;
-        Holder holder = new(lease.Node, record.Owner, record.Mode) { Permits = record.Permits, Members = record.PoolMembers, Token = seen.Held.Token };
+        Holder holder = new(lease.Node, record.Owner, record.Mode)
+        {
+            Permits = record.Permits,
+            Members = record.PoolMembers,
+            Token = seen.Held.Token,
+        };
         return (Describe(lease.Resource, holder, record, value: null), seen);
     }
 
     /// <summary>Reads leases together; null for each that has ended.</summary>
     internal async Task<SeenLease?[]> FindAsync(IReadOnlyList<Lease> leases, Deadline deadline)
     {
-        NodeData?[] nodes = await services.Store.ReadAsync(
-            (client, token) => services.Reads.GetDataAsync(client, [.. leases.Select(one => one.Path)], latest: true, token), deadline).ConfigureAwait(false);
+        NodeData?[] nodes = await services
+            .Store.ReadAsync(
+                (client, token) => services.Reads.GetDataAsync(client, [.. leases.Select(one => one.Path)], latest: true, token),
+                deadline
+            )
+            .ConfigureAwait(false);
         var seen = new SeenLease?[leases.Count];
         for (int i = 0; i < seen.Length; i++)
         {
             if (nodes[i] is { } node && LeaseRecord.Parse(node.Data) is { Primary: null } record)
             {
                 Observe(leases[i].Path, node, record);
-                long token = record.IsConverted ? await TokenAsync(leases[i]).ConfigureAwait(false) ?? node.Stat.CreatedZxid : node.Stat.CreatedZxid;
+                long token = record.IsConverted
+                    ? await TokenAsync(leases[i]).ConfigureAwait(false) ?? node.Stat.CreatedZxid
+                    : node.Stat.CreatedZxid;
                 seen[i] = new SeenLease(leases[i], node.Stat.Version, new HeldLease(record, token));
             }
         }
@@ -84,17 +126,31 @@ internal sealed class LeaseReader(LeaseServices services)
             NodeData?[] nodes = await ReadNodesAsync(paths, cancellation).ConfigureAwait(false);
             LeaseRecord?[] records = [.. nodes.Select(node => node is null ? null : LeaseRecord.Parse(node.Data))];
             // A lease on several locks is timed at the first one.
-            string[] carriers = [.. paths.Zip(records, (path, record) => record?.Primary is { } primary
-                ? $"{LeaseResource.PathOf(LeaseResource.PathOf(path))}/{ResourceName.ToNode(primary)}/{LeaseResource.NameOf(path)}"
-                : path)];
-            NodeData?[] carrying = Array.Exists(records, record => record?.Primary is not null) ? await ReadNodesAsync(carriers, cancellation).ConfigureAwait(false) : nodes;
+            string[] carriers =
+            [
+                .. paths.Zip(records, (path, record) =>
+                    record?.Primary is { } primary
+                        ? $"{LeaseResource.PathOf(LeaseResource.PathOf(path))}/{ResourceName.ToNode(primary)}/{LeaseResource.NameOf(path)}"
+                        : path
+                ),
+            ];
+            NodeData?[] carrying = Array.Exists(records, record => record?.Primary is not null)
+                ? await ReadNodesAsync(carriers, cancellation).ConfigureAwait(false)
+                : nodes;
             for (int i = 0; i < paths.Length; i++)
             {
                 if (carrying[i] is { } node && LeaseRecord.Parse(node.Data) is { } record)
                 {
                     Observe(carriers[i], node, record);
                 }
-                else if (isSettled && carrying[i] is null && LeaseKind.Queued.FirstOrDefault(kind => kind.Folder == LeaseResource.NameOf(LeaseResource.PathOf(LeaseResource.PathOf(paths[i])))) is { } kind)
+                else if (
+                    isSettled
+                    && carrying[i] is null
+                    && LeaseKind.Queued.FirstOrDefault(kind =>
+                        kind.Folder == LeaseResource.NameOf(LeaseResource.PathOf(LeaseResource.PathOf(paths[i])))
+                    )
+                        is { } kind
+                )
                 {
                     string name = LeaseResource.NameOf(LeaseResource.PathOf(paths[i]));
                     services.Calls.Run(() => services.Of(kind).HealAsync(name));
@@ -105,7 +161,9 @@ internal sealed class LeaseReader(LeaseServices services)
 
     /// <summary>Only the queue knows the token of a lock that was converted.</summary>
     private async Task<long?> TokenAsync(Lease lease) =>
-        (await services.Of(lease.Resource.Kind).ReadAsync(lease.Resource.Name, CancellationToken.None).ConfigureAwait(false)).HolderOf(lease.Node)?.Token;
+        (await services.Of(lease.Resource.Kind).ReadAsync(lease.Resource.Name, CancellationToken.None).ConfigureAwait(false))
+            .HolderOf(lease.Node)
+            ?.Token;
 
     private async Task<LeaseRecord?[]> ReadAsync(string[] paths, CancellationToken cancellation)
     {
@@ -119,7 +177,8 @@ internal sealed class LeaseReader(LeaseServices services)
             }
         }
 
-        await ObserveAsync(paths.Where((_, i) => records[i] is null or { Primary: not null }), isSettled: true, cancellation).ConfigureAwait(false);
+        await ObserveAsync(paths.Where((_, i) => records[i] is null or { Primary: not null }), isSettled: true, cancellation)
+            .ConfigureAwait(false);
         return records;
     }
 
@@ -131,12 +190,26 @@ internal sealed class LeaseReader(LeaseServices services)
             resource.Name,
             [.. holders.Where(one => !one.Holder.IsDelay).Select(one => Describe(resource, one.Holder, one.Lease, queue.Value))],
             withWaiters
-                ? [.. queue.InTurn.Take(MaxWaiters).Select((one, i) => new LockWaiter(i + 1, one.Lease.Owner, one.Lease.Mode, now > one.Lease.Since ? now - one.Lease.Since : TimeSpan.Zero)
-                {
-                    Permits = one.Lease.Permits,
-                })]
+                ?
+                [
+                    .. queue
+                        .InTurn.Take(MaxWaiters)
+                        .Select(
+                            (one, i) =>
+                                new LockWaiter(
+                                    i + 1,
+                                    one.Lease.Owner,
+                                    one.Lease.Mode,
+                                    now > one.Lease.Since ? now - one.Lease.Since : TimeSpan.Zero
+                                )
+                                {
+                                    Permits = one.Lease.Permits,
+                                }
+                        ),
+                ]
                 : [],
-            queue.Waiters.Length)
+            queue.Waiters.Length
+        )
         {
             Closed = delay is null ? null : Remaining(resource, delay.Holder.Node, delay.Lease),
             LastOwner = delay is { Holder.MinHoldMs: > 0 } ? delay.Holder.Owner : null,
@@ -153,18 +226,32 @@ internal sealed class LeaseReader(LeaseServices services)
         if (record.TtlMs > 0)
         {
             services.Leases.Observe(
-                path, node.Stat.Version, record.Lease, services.Expiry, age: record.Age, sharedBy: record.Locks is null ? null : [.. record.NodesOf(path).Skip(1)], opensAt: record.OpensAt);
+                path,
+                node.Stat.Version,
+                record.Lease,
+                services.Expiry,
+                age: record.Age,
+                sharedBy: record.Locks is null ? null : [.. record.NodesOf(path).Skip(1)],
+                opensAt: record.OpensAt
+            );
         }
     }
 
     /// <summary>A lease that has ended since the queue was read has no record any more.</summary>
-    private LockHolder Describe(LeaseResource resource, Holder holder, LeaseRecord? record, string? value) => new(
-        holder.Owner, holder.Mode, holder.Token, record?.Since ?? services.Clock.GetUtcNow(), Remaining(resource, holder.Node, record), record?.Metadata ?? s_noMetadata)
-    {
-        Value = value ?? record?.Value,
-        Permits = holder.Permits,
-        PoolMembers = holder.Members,
-    };
+    private LockHolder Describe(LeaseResource resource, Holder holder, LeaseRecord? record, string? value) =>
+        new(
+            holder.Owner,
+            holder.Mode,
+            holder.Token,
+            record?.Since ?? services.Clock.GetUtcNow(),
+            Remaining(resource, holder.Node, record),
+            record?.Metadata ?? s_noMetadata
+        )
+        {
+            Value = value ?? record?.Value,
+            Permits = holder.Permits,
+            PoolMembers = holder.Members,
+        };
 
     private TimeSpan Remaining(LeaseResource resource, string node, LeaseRecord? record) =>
         record is null ? TimeSpan.Zero : services.Leases.Remaining(resource.Child(node)) ?? record.Lease;

@@ -31,8 +31,12 @@ internal sealed class LeaseRefresh : IAsyncDisposable
     {
         _services = services;
         ILogger logger = services.Logs.CreateLogger<LeaseRefresh>();
-        _loop.RunEvery(s_interval, services.Clock, stop => RefreshAsync(s_unseen, stop), reason =>
-            BackgroundFailure.Tell(logger, LogLevel.Information, "What other instances did with leases could not be read", reason));
+        _loop.RunEvery(
+            s_interval,
+            services.Clock,
+            stop => RefreshAsync(s_unseen, stop),
+            reason => BackgroundFailure.Tell(logger, LogLevel.Information, "What other instances did with leases could not be read", reason)
+        );
     }
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
@@ -50,7 +54,9 @@ internal sealed class LeaseRefresh : IAsyncDisposable
         {
             var batch = new ReadBatch();
             Array.ForEach(leases, lease => batch.GetData(lease.Path));
-            ReadBatchResult read = await _services.Store.ReadAsync((client, token) => client.ReadAsync(batch, token), stop).ConfigureAwait(false);
+            ReadBatchResult read = await _services
+                .Store.ReadAsync((client, token) => client.ReadAsync(batch, token), stop)
+                .ConfigureAwait(false);
             for (int i = 0; i < leases.Length; i++)
             {
                 // A node that may not be read is examined when its lease has to end.

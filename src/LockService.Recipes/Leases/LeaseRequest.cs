@@ -15,7 +15,13 @@ internal sealed class LeaseRequest
     /// <param name="options">What is asked for.</param>
     /// <param name="record">The record of a request under a key; null for any other.</param>
     internal LeaseRequest(
-        LeaseServices services, LeaseKind kind, IReadOnlyList<LeaseResource> resources, IReadOnlyList<LockMode> modes, AcquireOptions options, OutcomeRecord? record)
+        LeaseServices services,
+        LeaseKind kind,
+        IReadOnlyList<LeaseResource> resources,
+        IReadOnlyList<LockMode> modes,
+        AcquireOptions options,
+        OutcomeRecord? record
+    )
     {
         (Resources, Options, Record, _key) = (resources, options, record, record?.Mark);
         Node = Lease.NewNode(kind);
@@ -55,19 +61,30 @@ internal sealed class LeaseRequest
     internal Lease Lease => field ??= Conversion?.Lease ?? new(Resources[0], Node);
 
     /// <summary>The lease's record, or for each further resource one that names the first.</summary>
-    internal LeaseRecord RecordAt(int resource) => resource == 0
-        ? _lease with { Mode = Modes[0] }
-        : _lease with { Mode = Modes[resource], TtlMs = 0, Primary = Resources[0].Name, Locks = null };
+    internal LeaseRecord RecordAt(int resource) =>
+        resource == 0
+            ? _lease with
+            {
+                Mode = Modes[0],
+            }
+            : _lease with
+            {
+                Mode = Modes[resource],
+                TtlMs = 0,
+                Primary = Resources[0].Name,
+                Locks = null,
+            };
 
     /// <summary>The caller as it stands in the queue of one of the resources.</summary>
-    internal Waiter WaiterAt(int resource, string place) => new()
-    {
-        Node = Node,
-        Place = place,
-        Lease = RecordAt(resource),
-        Key = _key,
-        Priority = Options.Priority,
-        IsJoint = Resources.Count > 1 || Conversion is not null,
-        Converts = Conversion?.Lease.Node,
-    };
+    internal Waiter WaiterAt(int resource, string place) =>
+        new()
+        {
+            Node = Node,
+            Place = place,
+            Lease = RecordAt(resource),
+            Key = _key,
+            Priority = Options.Priority,
+            IsJoint = Resources.Count > 1 || Conversion is not null,
+            Converts = Conversion?.Lease.Node,
+        };
 }

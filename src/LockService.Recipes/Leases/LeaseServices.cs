@@ -91,11 +91,21 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
     /// <exception cref="StoreUnavailableException">Nothing was done.</exception>
     /// <exception cref="EffectUnknownException">It may have happened.</exception>
     internal Task ChangeAsync(
-        IReadOnlyList<LeaseResource> resources, Func<LeaseQueue[], LeaseQueue[]> decide, Deadline deadline, OutcomeRecord? record = null, bool isPatient = false)
+        IReadOnlyList<LeaseResource> resources,
+        Func<LeaseQueue[], LeaseQueue[]> decide,
+        Deadline deadline,
+        OutcomeRecord? record = null,
+        bool isPatient = false
+    )
     {
         if (resources.Count == 1)
         {
-            var change = new DocumentChange<LeaseQueue?, bool>(present => Applied(present, decide([present.Content ?? LeaseQueue.Empty])[0]), endsWrite: false, deadline, record)
+            var change = new DocumentChange<LeaseQueue?, bool>(
+                present => Applied(present, decide([present.Content ?? LeaseQueue.Empty])[0]),
+                endsWrite: false,
+                deadline,
+                record
+            )
             {
                 IsPatient = isPatient,
             };
@@ -116,7 +126,8 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
                 return isChanged;
             },
             unit => record?.AddTo(unit, "true"u8),
-            deadline);
+            deadline
+        );
 
         static Applied<LeaseQueue?, bool> Applied(DocumentNode<LeaseQueue?> present, LeaseQueue next) =>
             new(!ReferenceEquals(next, present.Content ?? LeaseQueue.Empty), next, true);
@@ -130,17 +141,27 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
     /// <param name="endsWrite">Whether no other change may follow in the same write, since the answer tells the version.</param>
     /// <param name="isProvisional">Whether what was decided is only a first step, which proves that there is no record, and leaves none. Default: it is not.</param>
     internal Task<DocumentAnswer<bool>> ChangeOneAsync(
-        LeaseResource resource, Func<LeaseQueue, LeaseQueue?> decide, Deadline deadline, OutcomeRecord? record = null, bool endsWrite = false, Func<bool>? isProvisional = null) =>
-        Of(resource.Kind).Queues.ChangeAsync(
-            resource.Name,
-            new DocumentChange<LeaseQueue?, bool>(
-                present => decide(present.Content ?? LeaseQueue.Empty) is { } next
-                    ? new(true, next, true) { IsProvisional = isProvisional?.Invoke() == true }
-                    : new(false, present.Content, false),
-                endsWrite,
-                deadline,
-                record),
-            CancellationToken.None);
+        LeaseResource resource,
+        Func<LeaseQueue, LeaseQueue?> decide,
+        Deadline deadline,
+        OutcomeRecord? record = null,
+        bool endsWrite = false,
+        Func<bool>? isProvisional = null
+    ) =>
+        Of(resource.Kind)
+            .Queues.ChangeAsync(
+                resource.Name,
+                new DocumentChange<LeaseQueue?, bool>(
+                    present =>
+                        decide(present.Content ?? LeaseQueue.Empty) is { } next
+                            ? new(true, next, true) { IsProvisional = isProvisional?.Invoke() == true }
+                            : new(false, present.Content, false),
+                    endsWrite,
+                    deadline,
+                    record
+                ),
+                CancellationToken.None
+            );
 
     /// <summary>Ends a lease on all that it is on. The next waiters get what becomes free in the same write.</summary>
     /// <param name="lease">The lease.</param>
@@ -151,31 +172,51 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
     /// <param name="prefer">Has a waiter stand before all others; null to leave the queue as it is.</param>
     /// <returns>False if it had ended before or, on a condition, was renewed.</returns>
     internal async Task<bool> EndAsync(
-        Lease lease, LeaseRecord record, Ending ending, Deadline deadline, OutcomeRecord? outcome = null, Func<LeaseQueue, LeaseQueue>? prefer = null)
+        Lease lease,
+        LeaseRecord record,
+        Ending ending,
+        Deadline deadline,
+        OutcomeRecord? outcome = null,
+        Func<LeaseQueue, LeaseQueue>? prefer = null
+    )
     {
         if (lease.Resource.Kind == LeaseKind.Group)
         {
             return await new MemberEnd(this, lease, record, ending, outcome).RunAsync(deadline).ConfigureAwait(false);
         }
 
-        LeaseResource[] resources = record.Locks is { } locks ? [.. locks.Select(one => lease.Resource.Beside(one.Name))] : [lease.Resource];
+        LeaseResource[] resources = record.Locks is { } locks
+            ? [.. locks.Select(one => lease.Resource.Beside(one.Name))]
+            : [lease.Resource];
         bool hasEnded = false;
         bool hasDelay = ending.Reason is not null && record.DelayMs > 0;
-        Ending[] endings = Array.ConvertAll(resources, one => ending with
-        {
-            Node = lease.Node, Version = one == resources[0] ? ending.Version : -1, IsSecondary = one != resources[0], Delay = hasDelay ? DelayAfter(record) : null,
-        });
-        await ChangeAsync(
-            resources,
-            queues =>
+        Ending[] endings = Array.ConvertAll(resources, one =>
+            ending with
             {
-                hasEnded = !endings[0].IsRefused && queues[0].HolderOf(lease.Node) is not null;
-                return hasEnded
-                    ? [.. queues.Select((queue, i) => queue.End(WithRest(queue, endings[i]))).Select(queue => (prefer is null ? queue : prefer(queue)).Advance())]
-                    : queues;
-            },
-            deadline,
-            outcome).ConfigureAwait(false);
+                Node = lease.Node,
+                Version = one == resources[0] ? ending.Version : -1,
+                IsSecondary = one != resources[0],
+                Delay = hasDelay ? DelayAfter(record) : null,
+            }
+        );
+        await ChangeAsync(
+                resources,
+                queues =>
+                {
+                    hasEnded = !endings[0].IsRefused && queues[0].HolderOf(lease.Node) is not null;
+                    return hasEnded
+                        ?
+                        [
+                            .. queues
+                                .Select((queue, i) => queue.End(WithRest(queue, endings[i])))
+                                .Select(queue => (prefer is null ? queue : prefer(queue)).Advance()),
+                        ]
+                        : queues;
+                },
+                deadline,
+                outcome
+            )
+            .ConfigureAwait(false);
         return hasEnded;
     }
 
@@ -192,15 +233,31 @@ internal sealed record LeaseServices : RecipeServices, IAsyncDisposable
 
         // An instance that does not know the time yet counts from now on: the lock opens later then, and not sooner.
         long age = holder.HeldFrom > 0 ? Math.Max(0, Time.Now - holder.HeldFrom) : 0;
-        long opensAt = holder.HeldFrom > 0 ? holder.HeldFrom + holder.MinHoldMs : Time.IsKnown ? Time.Now + holder.MinHoldMs : 0;
-        return age < holder.MinHoldMs ? ending with { Delay = NewDelay(holder.Owner, holder.MinHoldMs - age, opensAt) with { MinHoldMs = holder.MinHoldMs } } : ending;
+        long opensAt =
+            holder.HeldFrom > 0 ? holder.HeldFrom + holder.MinHoldMs
+            : Time.IsKnown ? Time.Now + holder.MinHoldMs
+            : 0;
+        return age < holder.MinHoldMs
+            ? ending with
+            {
+                Delay = NewDelay(holder.Owner, holder.MinHoldMs - age, opensAt) with { MinHoldMs = holder.MinHoldMs },
+            }
+            : ending;
     }
 
-    private Holder NewDelay(string owner, long ms, long opensAt = 0) => new(Holder.NewDelayNode(), owner, LockMode.Exclusive)
-    {
-        IsDelay = true,
-        Record = new LeaseRecord { Owner = owner, TtlMs = ms, OpensAt = opensAt, Since = Clock.GetUtcNow(), Instance = InstanceId },
-    };
+    private Holder NewDelay(string owner, long ms, long opensAt = 0) =>
+        new(Holder.NewDelayNode(), owner, LockMode.Exclusive)
+        {
+            IsDelay = true,
+            Record = new LeaseRecord
+            {
+                Owner = owner,
+                TtlMs = ms,
+                OpensAt = opensAt,
+                Since = Clock.GetUtcNow(),
+                Instance = InstanceId,
+            },
+        };
 
     public ValueTask DisposeAsync() => Grants.DisposeAsync();
 }

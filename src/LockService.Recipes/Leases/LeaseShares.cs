@@ -26,7 +26,11 @@ internal sealed class LeaseShares(LeaseServices services)
         }
 
         Tally tally = _last;
-        if (tally.CountedAt == long.MinValue || leases - tally.Leases > limit / 16 || services.Clock.GetElapsedTime(tally.CountedAt) > s_maxAge)
+        if (
+            tally.CountedAt == long.MinValue
+            || leases - tally.Leases > limit / 16
+            || services.Clock.GetElapsedTime(tally.CountedAt) > s_maxAge
+        )
         {
             _last = tally = new Tally(Count(), leases, services.Clock.GetTimestamp());
         }

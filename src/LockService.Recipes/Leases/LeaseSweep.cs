@@ -59,15 +59,29 @@ internal sealed class LeaseSweep(LeaseServices services, LeaseKind kind)
     private async Task SweepQueuesAsync(SweepRefusals refusals, CancellationToken cancellation)
     {
         IReadOnlySet<string>? places = null;
-        await foreach (IEnumerable<(string Name, DocumentNode<LeaseQueue?> Document)> some in services.Of(kind).Queues.ReadAllAsync(
-            Choose, (name, error) => refusals.Add($"the {kind.Name} '{name}'", $"ZooKeeper refuses the call: {error}."), cancellation).ConfigureAwait(false))
+        await foreach (
+            IEnumerable<(string Name, DocumentNode<LeaseQueue?> Document)> some in services
+                .Of(kind)
+                .Queues.ReadAllAsync(
+                    Choose,
+                    (name, error) => refusals.Add($"the {kind.Name} '{name}'", $"ZooKeeper refuses the call: {error}."),
+                    cancellation
+                )
+                .ConfigureAwait(false)
+        )
         {
             (string Name, LeaseQueue Queue)[] present = [.. some.Select(one => (one.Name, one.Document.Content!))];
-            await _reader.ObserveAsync(
-                present.SelectMany(one => one.Queue.Holders.Select(holder => holder.Node).Concat(one.Queue.Keeper is { } keeper && Keeper.IsTimed(keeper) ? [keeper] : [])
-                    .Select(node => $"{_parent}/{ResourceName.ToNode(one.Name)}/{node}")),
-                isSettled: true,
-                cancellation).ConfigureAwait(false);
+            await _reader
+                .ObserveAsync(
+                    present.SelectMany(one =>
+                        one.Queue.Holders.Select(holder => holder.Node)
+                            .Concat(one.Queue.Keeper is { } keeper && Keeper.IsTimed(keeper) ? [keeper] : [])
+                            .Select(node => $"{_parent}/{ResourceName.ToNode(one.Name)}/{node}")
+                    ),
+                    isSettled: true,
+                    cancellation
+                )
+                .ConfigureAwait(false);
             foreach ((string name, LeaseQueue queue) in present.Where(one => one.Queue.Waiters.Length > 0))
             {
                 places ??= await services.Presence.LookAsync(services.Lanes.NewDeadline()).ConfigureAwait(false);
@@ -83,12 +97,28 @@ internal sealed class LeaseSweep(LeaseServices services, LeaseKind kind)
 
     private async Task SweepGroupsAsync(CancellationToken cancellation)
     {
-        foreach (string[] some in Choose(await services.Store.GetNamesAsync(_parent, cancellation).ConfigureAwait(false)).Select(ResourceName.ToNode).Chunk(GroupsAtOnce))
+        foreach (
+            string[] some in Choose(await services.Store.GetNamesAsync(_parent, cancellation).ConfigureAwait(false))
+                .Select(ResourceName.ToNode)
+                .Chunk(GroupsAtOnce)
+        )
         {
-            ReadBatchResult listed = await services.Store.ReadAsync(
-                (client, token) => client.ReadAsync(some.Aggregate(new ReadBatch(), (batch, name) => batch.GetChildren($"{_parent}/{name}")), token), cancellation).ConfigureAwait(false);
-            await _reader.ObserveAsync(
-                some.SelectMany((name, i) => (listed.Children(i) ?? []).Where(node => Lease.IsNode(node)).Select(node => $"{_parent}/{name}/{node}")), isSettled: false, cancellation).ConfigureAwait(false);
+            ReadBatchResult listed = await services
+                .Store.ReadAsync(
+                    (client, token) =>
+                        client.ReadAsync(some.Aggregate(new ReadBatch(), (batch, name) => batch.GetChildren($"{_parent}/{name}")), token),
+                    cancellation
+                )
+                .ConfigureAwait(false);
+            await _reader
+                .ObserveAsync(
+                    some.SelectMany(
+                        (name, i) => (listed.Children(i) ?? []).Where(node => Lease.IsNode(node)).Select(node => $"{_parent}/{name}/{node}")
+                    ),
+                    isSettled: false,
+                    cancellation
+                )
+                .ConfigureAwait(false);
         }
     }
 }

@@ -46,8 +46,11 @@ internal sealed class LeaseTimes(LeaseServices services)
     private async Task SweepAsync(double part, CancellationToken cancellation)
     {
         long outage = services.Sessions.OutageEndedAt;
-        NodeData? written = (await services.Store.ReadAsync(
-            (client, token) => services.Reads.GetDataAsync(client, [_path], latest: true, token), cancellation).ConfigureAwait(false))[0];
+        NodeData? written = (
+            await services
+                .Store.ReadAsync((client, token) => services.Reads.GetDataAsync(client, [_path], latest: true, token), cancellation)
+                .ConfigureAwait(false)
+        )[0];
         foreach (NotedLease noted in NotedLease.Parse(written))
         {
             // After an outage holders have their whole time again, since they could not renew.
@@ -62,7 +65,11 @@ internal sealed class LeaseTimes(LeaseServices services)
         {
             byte[] data = JsonSerializer.SerializeToUtf8Bytes(known, LeaseRecordJson.Default.NotedLeaseArray);
             ZooKeeperClient client = await services.Sessions.ConnectedAsync(cancellation).ConfigureAwait(false);
-            await (written is null ? client.CreateAsync(_path, data, CreateMode.Persistent, cancellation: cancellation) : (Task)client.SetDataAsync(_path, data, -1, cancellation)).ConfigureAwait(false);
+            await (
+                written is null
+                    ? client.CreateAsync(_path, data, CreateMode.Persistent, cancellation: cancellation)
+                    : (Task)client.SetDataAsync(_path, data, -1, cancellation)
+            ).ConfigureAwait(false);
         }
 
         _outage = outage;
@@ -77,5 +84,9 @@ internal sealed record NotedLease(string Path, int Version, long LeftMs)
 {
     /// <summary>Those in a node; none if there is no node, or a client wrote something else there, past the service.</summary>
     internal static NotedLease[] Parse(NodeData? node) =>
-        [.. (StoredJson.Parse(node?.Data ?? default, LeaseRecordJson.Default.NotedLeaseArray) ?? []).OfType<NotedLease>().Where(one => one.Path is not null)];
+        [
+            .. (StoredJson.Parse(node?.Data ?? default, LeaseRecordJson.Default.NotedLeaseArray) ?? [])
+                .OfType<NotedLease>()
+                .Where(one => one.Path is not null),
+        ];
 }

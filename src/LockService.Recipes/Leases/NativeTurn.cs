@@ -19,7 +19,8 @@ internal sealed class NativeTurn(LeaseServices services, LeaseRequest request, O
     /// <summary>The version of the lease before the write with the request's record; -1 until that is sent.</summary>
     private int _unrecorded = -1;
 
-    private TimeSpan Left => request.Options.Wait - services.Clock.GetElapsedTime(arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    private TimeSpan Left =>
+        request.Options.Wait - services.Clock.GetElapsedTime(arrived) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
     /// <param name="grant">The lease, of which nobody knows yet.</param>
     /// <param name="cancellation">The caller has left.</param>
@@ -101,8 +102,13 @@ internal sealed class NativeTurn(LeaseServices services, LeaseRequest request, O
         new Renewal(services, request.Lease, terms, along).RunAsync(services.Lanes.NewDeadline(), CancellationToken.None);
 
     /// <summary>A lease whose record was written stays: a repetition may have been told of it.</summary>
-    private Task ReleaseAsync() => services.EndAsync(
-        request.Lease, request.RecordAt(0), new Ending(request.Node, Version: _unrecorded) { Reopens = true }, services.Lanes.NewDeadline());
+    private Task ReleaseAsync() =>
+        services.EndAsync(
+            request.Lease,
+            request.RecordAt(0),
+            new Ending(request.Node, Version: _unrecorded) { Reopens = true },
+            services.Lanes.NewDeadline()
+        );
 
     private static StoreUnavailableException Lost() => new("The place in a queue was lost.");
 }

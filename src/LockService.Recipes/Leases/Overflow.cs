@@ -12,7 +12,9 @@ internal sealed class Overflow
     /// <summary>Callers that one write takes into the queue besides the first one: each may add a condition to it.</summary>
     private const int MaxFollowers = 50;
 
-    private static readonly Comparer<WaitingCaller> s_byArrival = Comparer<WaitingCaller>.Create((one, other) => one.Number.CompareTo(other.Number));
+    private static readonly Comparer<WaitingCaller> s_byArrival = Comparer<WaitingCaller>.Create(
+        (one, other) => one.Number.CompareTo(other.Number)
+    );
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, SortedSet<WaitingCaller>> _lines = [];
@@ -54,7 +56,8 @@ internal sealed class Overflow
         }
 
         TimeSpan pause = isFirst && s_pause < most ? s_pause : most;
-        await news.WaitAsync(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await news.WaitAsync(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, clock, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Has those behind the first caller step into the queue with it, as many as there is room for.</summary>
@@ -64,11 +67,16 @@ internal sealed class Overflow
         WaitingCaller[] behind;
         lock (_gate)
         {
-            behind = first.Overflow is { } path && _lines[path] is var line && line.Min == first ? [.. line.Skip(1).Take(MaxFollowers)] : [];
+            behind =
+                first.Overflow is { } path && _lines[path] is var line && line.Min == first ? [.. line.Skip(1).Take(MaxFollowers)] : [];
         }
 
         var followers = new List<WaitingCaller>();
-        foreach (LeaseRequest request in behind.Select(one => one.Request).TakeWhile(one => one.Resources.Count == 1 && one.Options.Permits <= (queue.Limit?.Permits ?? 0)))
+        foreach (
+            LeaseRequest request in behind
+                .Select(one => one.Request)
+                .TakeWhile(one => one.Resources.Count == 1 && one.Options.Permits <= (queue.Limit?.Permits ?? 0))
+        )
         {
             if (queue.IsFull)
             {
@@ -76,7 +84,10 @@ internal sealed class Overflow
             }
 
             // It may be there, if nobody has heard what became of an earlier write.
-            queue = queue.Waiters.Any(one => one.Node == request.Node) || queue.HolderOf(request.Node) is not null ? queue : queue.Enter(behind[followers.Count].EnterAt(0, place));
+            queue =
+                queue.Waiters.Any(one => one.Node == request.Node) || queue.HolderOf(request.Node) is not null
+                    ? queue
+                    : queue.Enter(behind[followers.Count].EnterAt(0, place));
             followers.Add(behind[followers.Count]);
         }
 

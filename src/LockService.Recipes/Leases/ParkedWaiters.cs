@@ -16,10 +16,12 @@ internal sealed class ParkedWaiters(LeaseServices services)
     /// <summary>The nodes of those whose time runs here.</summary>
     private readonly ConcurrentDictionary<string, bool> _timed = new();
 
-    internal static LeaseQueue Park(LeaseQueue queue, string node) => queue.Pause(node, isPaused: true).Update(node, one => one with { Place = Nowhere });
+    internal static LeaseQueue Park(LeaseQueue queue, string node) =>
+        queue.Pause(node, isPaused: true).Update(node, one => one with { Place = Nowhere });
 
     /// <summary>The answer to a caller with a key if this instance shuts down before it knows whether that has a lease.</summary>
-    internal static EffectUnknownException Unsettled(Exception cause) => new("This instance is shutting down, and the lease may have been granted.", cause);
+    internal static EffectUnknownException Unsettled(Exception cause) =>
+        new("This instance is shutting down, and the lease may have been granted.", cause);
 
     /// <summary>
     /// Has a caller with a key passed over before it is told that nothing was done: what is granted under a key is not given back, since a repetition may have been told of it.
@@ -37,10 +39,18 @@ internal sealed class ParkedWaiters(LeaseServices services)
         LeaseQueue[] seen = [];
         try
         {
-            await services.ChangeAsync(
-                request.Resources,
-                queues => Array.ConvertAll(seen = queues, queue => queue.Waiters.Any(one => one.Node == request.Node) ? queue.Pause(request.Node, isPaused: true).Advance() : queue),
-                services.Lanes.NewDeadline()).MayBeAbandoned().WaitAsync(services.Drained).ConfigureAwait(false);
+            await services
+                .ChangeAsync(
+                    request.Resources,
+                    queues =>
+                        Array.ConvertAll(seen = queues, queue =>
+                            queue.Waiters.Any(one => one.Node == request.Node) ? queue.Pause(request.Node, isPaused: true).Advance() : queue
+                        ),
+                    services.Lanes.NewDeadline()
+                )
+                .MayBeAbandoned()
+                .WaitAsync(services.Drained)
+                .ConfigureAwait(false);
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
         {
@@ -73,12 +83,18 @@ internal sealed class ParkedWaiters(LeaseServices services)
         }
 
         // From all of its queues at once: who came back to only some of its places would stand before another caller here, and behind that one there.
-        Waiter? first = waiter.Lease.Primary is not { } primary ? waiter
-            : (await services.Of(resource.Kind).ReadAsync(primary, CancellationToken.None).ConfigureAwait(false)).Waiters.FirstOrDefault(one => one.Node == waiter.Node);
-        await services.ChangeAsync(
-            first?.Lease.Locks is { } locks ? [.. locks.Select(one => resource.Beside(one.Name))] : [resource],
-            queues => Array.ConvertAll(queues, queue => queue.Leave(waiter.Node)),
-            services.Lanes.NewDeadline()).ConfigureAwait(false);
+        Waiter? first = waiter.Lease.Primary is not { } primary
+            ? waiter
+            : (await services.Of(resource.Kind).ReadAsync(primary, CancellationToken.None).ConfigureAwait(false)).Waiters.FirstOrDefault(
+                one => one.Node == waiter.Node
+            );
+        await services
+            .ChangeAsync(
+                first?.Lease.Locks is { } locks ? [.. locks.Select(one => resource.Beside(one.Name))] : [resource],
+                queues => Array.ConvertAll(queues, queue => queue.Leave(waiter.Node)),
+                services.Lanes.NewDeadline()
+            )
+            .ConfigureAwait(false);
         _timed.TryRemove(waiter.Node, out _);
     }
 }

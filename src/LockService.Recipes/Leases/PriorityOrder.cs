@@ -22,7 +22,7 @@ internal static class PriorityOrder
         Waiter[] ranked = [.. waiters.OrderByDescending(RankOf)];
         var order = new List<Waiter>(ranked.Length);
         var placed = new HashSet<string>(ranked.Length);
-        for (int oldest = 0, highest = 0; order.Count < ranked.Length;)
+        for (int oldest = 0, highest = 0; order.Count < ranked.Length; )
         {
             while (oldest < ranked.Length && (waiters[oldest].IsPaused || placed.Contains(waiters[oldest].Node)))
             {
@@ -54,5 +54,8 @@ internal static class PriorityOrder
         : overtakings;
 
     /// <summary>A successor that was named comes first, and then whoever converts a lease, for which others have to go.</summary>
-    private static int RankOf(Waiter waiter) => waiter.IsNamed ? int.MaxValue : waiter.Converts is not null ? int.MaxValue - 1 : waiter.Priority;
+    private static int RankOf(Waiter waiter) =>
+        waiter.IsNamed ? int.MaxValue
+        : waiter.Converts is not null ? int.MaxValue - 1
+        : waiter.Priority;
 }

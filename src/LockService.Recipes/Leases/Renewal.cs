@@ -24,7 +24,8 @@ internal sealed class Renewal(LeaseServices services, Lease lease, RenewTerms te
     /// <returns>Null if the lease has ended, has been held as long as it may, or the record was refused.</returns>
     internal async Task<LockGrant?> RunAsync(Deadline deadline, CancellationToken cancellation)
     {
-        (int Version, HeldLease Held)? present = Seen is not null ? (Seen.Version, Seen.Held)
+        (int Version, HeldLease Held)? present =
+            Seen is not null ? (Seen.Version, Seen.Held)
             : services.Leases.Known(_path) is (var version, HeldLease held) ? (version, held)
             : null;
         while (true)
@@ -48,7 +49,16 @@ internal sealed class Renewal(LeaseServices services, Lease lease, RenewTerms te
             if (result.Committed)
             {
                 services.Leases.Observe(
-                    _path, old.Version + 1, renewed.Lease, services.Expiry, old.Held with { Record = renewed }, renewed.Age);
+                    _path,
+                    old.Version + 1,
+                    renewed.Lease,
+                    services.Expiry,
+                    old.Held with
+                    {
+                        Record = renewed,
+                    },
+                    renewed.Age
+                );
                 // The caller counts from its sending, and would hold an answer that is nearly over, or over.
                 return services.Clock.GetElapsedTime(_arrived) > grant.Ttl / 2
                     ? throw new EffectUnknownException("The lease was renewed, but the answer took more than half of it.")
@@ -84,7 +94,10 @@ internal sealed class Renewal(LeaseServices services, Lease lease, RenewTerms te
     {
         TimeSpan wanted = terms.Ttl ?? TimeSpan.FromMilliseconds(before.TtlMs);
         // One who takes it again for longer counts on that, whatever asks for no other time.
-        long ttlMs = terms.MayShorten ? (long)wanted.TotalMilliseconds : terms.IsTakenAgain ? Math.Max((long)wanted.TotalMilliseconds, before.TtlMs) : before.TtlMs;
+        long ttlMs =
+            terms.MayShorten ? (long)wanted.TotalMilliseconds
+            : terms.IsTakenAgain ? Math.Max((long)wanted.TotalMilliseconds, before.TtlMs)
+            : before.TtlMs;
         bool limited = before.MaxHoldMs > 0;
         TimeSpan age = limited ? Longer(before.Age, services.Leases.Age(_path) ?? TimeSpan.Zero) : TimeSpan.Zero;
         TimeSpan left = limited ? TimeSpan.FromMilliseconds(before.MaxHoldMs) - age : wanted;
@@ -95,9 +108,10 @@ internal sealed class Renewal(LeaseServices services, Lease lease, RenewTerms te
         }
 
         // Another instance may have taken the lease for younger, and promised more: that stays.
-        TimeSpan promised = limited && services.Leases.Known(_path) is (var known, _) && known == version
-            ? services.Leases.Remaining(_path) ?? before.Lease
-            : before.Lease;
+        TimeSpan promised =
+            limited && services.Leases.Known(_path) is (var known, _) && known == version
+                ? services.Leases.Remaining(_path) ?? before.Lease
+                : before.Lease;
         TimeSpan told = wanted < left ? wanted : left;
         long lastingMs = (long)Math.Ceiling((terms.MayShorten && told == wanted ? told : Longer(told, promised)).TotalMilliseconds);
         return (before with { TtlMs = ttlMs, GraceMs = lastingMs - ttlMs, HeldMs = (long)Math.Ceiling(age.TotalMilliseconds) }, told);
@@ -108,12 +122,20 @@ internal sealed class Renewal(LeaseServices services, Lease lease, RenewTerms te
     private async Task<(int Version, HeldLease Held)?> ReadAsync(Deadline deadline, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        return (await new LeaseReader(services).FindAsync([lease], deadline).ConfigureAwait(false))[0] is { } found ? (found.Version, found.Held) : null;
+        return (await new LeaseReader(services).FindAsync([lease], deadline).ConfigureAwait(false))[0] is { } found
+            ? (found.Version, found.Held)
+            : null;
     }
 
     /// <summary>What the holder is told of a lease that lasts so long from now on.</summary>
     private LockGrant ToGrant(LeaseRecord renewed, TimeSpan lasting, long token) =>
-        lease.ToGrant(renewed, token, lasting, terms.Waited, services.Clock.GetUtcNow() + lasting - services.Clock.GetElapsedTime(_arrived));
+        lease.ToGrant(
+            renewed,
+            token,
+            lasting,
+            terms.Waited,
+            services.Clock.GetUtcNow() + lasting - services.Clock.GetElapsedTime(_arrived)
+        );
 }
 
 /// <summary>What a renewal is to make of a lease.</summary>

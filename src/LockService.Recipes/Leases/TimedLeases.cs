@@ -23,8 +23,9 @@ internal abstract class TimedLeases(SessionKeeper sessions, SharedClock shared, 
     /// All but those that are being looked at, the earliest first. Not a heap: a lease that is released after a few milliseconds must not stay in
     /// memory for as long as it might have lasted.
     /// </summary>
-    private readonly SortedSet<TimedLease> _agenda =
-        new(Comparer<TimedLease>.Create((one, other) => (one.Due, one.Number).CompareTo((other.Due, other.Number))));
+    private readonly SortedSet<TimedLease> _agenda = new(
+        Comparer<TimedLease>.Create((one, other) => (one.Due, one.Number).CompareTo((other.Due, other.Number)))
+    );
 
     private long _number;
 
@@ -60,7 +61,8 @@ internal abstract class TimedLeases(SessionKeeper sessions, SharedClock shared, 
         object? content = null,
         TimeSpan age = default,
         IReadOnlyList<string>? sharedBy = null,
-        long opensAt = 0)
+        long opensAt = 0
+    )
     {
         long now = clock.GetTimestamp();
         long due;
@@ -137,7 +139,9 @@ internal abstract class TimedLeases(SessionKeeper sessions, SharedClock shared, 
         lock (_gate)
         {
             return _timed.TryGetValue(path, out TimedLease? known) || _sharing.TryGetValue(path, out known)
-                ? LeftOf(known) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero
+                ? LeftOf(known) is var left && left > TimeSpan.Zero
+                    ? left
+                    : TimeSpan.Zero
                 : null;
         }
     }
@@ -199,7 +203,11 @@ internal abstract class TimedLeases(SessionKeeper sessions, SharedClock shared, 
             foreach (TimedLease lease in _timed.Values)
             {
                 TimeSpan left = LeftOf(lease);
-                if (lease.Kind == kind && left > TimeSpan.Zero && (lease.Left is not null || lease.IsDelay || left < lease.Ttl * (1 - part)))
+                if (
+                    lease.Kind == kind
+                    && left > TimeSpan.Zero
+                    && (lease.Left is not null || lease.IsDelay || left < lease.Ttl * (1 - part))
+                )
                 {
                     noted.Add(new NotedLease(lease.Path, lease.Version, (long)Math.Ceiling(left.TotalMilliseconds)));
                 }
@@ -215,7 +223,11 @@ internal abstract class TimedLeases(SessionKeeper sessions, SharedClock shared, 
         long due;
         lock (_gate)
         {
-            if (!_timed.TryGetValue(noted.Path, out TimedLease? lease) || lease.Version != noted.Version || LeftOf(lease).TotalMilliseconds <= noted.LeftMs)
+            if (
+                !_timed.TryGetValue(noted.Path, out TimedLease? lease)
+                || lease.Version != noted.Version
+                || LeftOf(lease).TotalMilliseconds <= noted.LeftMs
+            )
             {
                 return;
             }

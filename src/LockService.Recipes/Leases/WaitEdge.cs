@@ -16,12 +16,24 @@ internal sealed record WaitEdge(string Lock, string Waiter, string Blocker, Lock
         var before = new List<Waiter>();
         foreach (Waiter waiter in queue.InTurn)
         {
-            IEnumerable<(string Node, string Owner, bool Holds)> blocking = queue.Holders
-                .Where(one => !one.IsDelay && one.Node != waiter.Converts && IsBlocked(waiter, one.Mode)).Select(one => (one.Node, one.Owner, true))
+            IEnumerable<(string Node, string Owner, bool Holds)> blocking = queue
+                .Holders.Where(one => !one.IsDelay && one.Node != waiter.Converts && IsBlocked(waiter, one.Mode))
+                .Select(one => (one.Node, one.Owner, true))
                 .Concat(before.Where(one => IsBlocked(waiter, one.Lease.Mode)).Select(one => (one.Node, one.Lease.Owner, false)));
             foreach ((string node, string owner, bool holds) in blocking)
             {
-                yield return new WaitEdge(name, waiter.Node, node, new LockWait(name, waiter.Lease.Owner, owner, holds, now > waiter.Lease.Since ? now - waiter.Lease.Since : TimeSpan.Zero));
+                yield return new WaitEdge(
+                    name,
+                    waiter.Node,
+                    node,
+                    new LockWait(
+                        name,
+                        waiter.Lease.Owner,
+                        owner,
+                        holds,
+                        now > waiter.Lease.Since ? now - waiter.Lease.Since : TimeSpan.Zero
+                    )
+                );
             }
 
             // Behind an exclusive waiter there can be several that share the lock, and are before the next one together.

@@ -15,5 +15,6 @@ public sealed record ForceReleaseOptions
     /// <summary>Under which key the request may be repeated without breaking the leases of later holders. Default: none.</summary>
     public KeyedRequest? Key { get; init; }
 
-    internal void ThrowIfInvalid() => ArgumentOutOfRangeException.ThrowIfGreaterThan(Reason?.EnumerateRunes().Count() ?? 0, MaxReasonLength);
+    internal void ThrowIfInvalid() =>
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Reason?.EnumerateRunes().Count() ?? 0, MaxReasonLength);
 }

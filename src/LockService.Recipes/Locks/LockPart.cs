@@ -21,9 +21,12 @@ internal sealed class LockPart(LeaseServices services, LeaseResource resource) :
     internal override async Task TakeInAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
         LeaseQueue queue = services.Of(resource.Kind).Parse(nodes[0]);
-        State = await new LeaseReader(services).DescribeAsync(resource, queue, withWaiters: true, CancellationToken.None).ConfigureAwait(false);
-        NodeData?[] after = await services.Store.ReadAsync(
-            (client, token) => services.Reads.GetDataAsync(client, Nodes, latest: true, token), deadline).ConfigureAwait(false);
+        State = await new LeaseReader(services)
+            .DescribeAsync(resource, queue, withWaiters: true, CancellationToken.None)
+            .ConfigureAwait(false);
+        NodeData?[] after = await services
+            .Store.ReadAsync((client, token) => services.Reads.GetDataAsync(client, Nodes, latest: true, token), deadline)
+            .ConfigureAwait(false);
         IsOfMoment = nodes[0]?.Stat.ModifiedZxid == after[0]?.Stat.ModifiedZxid;
     }
 

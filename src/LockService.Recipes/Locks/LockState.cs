@@ -60,7 +60,13 @@ public sealed record FoundLease(string LeaseId, LockHolder Holder, string? Princ
 /// <param name="Remaining">About how much is left of its lease, as this instance sees it; null for a holder that is not ours.</param>
 /// <param name="Metadata">What the owner wanted others to see.</param>
 public sealed record LockHolder(
-    string Owner, LockMode Mode, long FencingToken, DateTimeOffset AcquiredAt, TimeSpan? Remaining, IReadOnlyDictionary<string, string> Metadata)
+    string Owner,
+    LockMode Mode,
+    long FencingToken,
+    DateTimeOffset AcquiredAt,
+    TimeSpan? Remaining,
+    IReadOnlyDictionary<string, string> Metadata
+)
 {
     /// <summary>Its value as JSON; null if it has none.</summary>
     internal string? Value { get; init; }

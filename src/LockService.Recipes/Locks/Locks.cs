@@ -82,18 +82,31 @@ public sealed class Locks
     {
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
-        if (_leases.Find(name, options.LeaseId ?? "") is not { } lease
-            || await new LeaseReader(_services).FindAsync(lease, cancellation).ConfigureAwait(false) is not (_, { Held.Record: var record } seen))
+        if (
+            _leases.Find(name, options.LeaseId ?? "") is not { } lease
+            || await new LeaseReader(_services).FindAsync(lease, cancellation).ConfigureAwait(false)
+                is not
+                (_, { Held.Record: var record } seen)
+        )
         {
             return new AcquireResult.Ended();
         }
 
         return record.Mode != options.Mode
-            ? await _leases.AcquireAsync(
-                name,
-                options.Mode,
-                options with { Owner = record.Owner, Principal = record.Principal, Ttl = TimeSpan.FromMilliseconds(record.TtlMs), Converts = seen },
-                cancellation).ConfigureAwait(false)
+            ? await _leases
+                .AcquireAsync(
+                    name,
+                    options.Mode,
+                    options with
+                    {
+                        Owner = record.Owner,
+                        Principal = record.Principal,
+                        Ttl = TimeSpan.FromMilliseconds(record.TtlMs),
+                        Converts = seen,
+                    },
+                    cancellation
+                )
+                .ConfigureAwait(false)
             : await _leases.TakeAgainAsync(lease, ttl: null, options.Key, cancellation).ConfigureAwait(false);
     }
 
@@ -138,7 +151,8 @@ public sealed class Locks
     /// <param name="isWanted">Which locks to look at, by their names.</param>
     /// <param name="cancellation">Stops waiting for the answer.</param>
     /// <exception cref="StoreUnavailableException">They could not be read in time.</exception>
-    public Task<WaitGraph> GetWaitsAsync(Func<string, bool> isWanted, CancellationToken cancellation) => _services.Deadlocks.ReadAsync(isWanted, cancellation);
+    public Task<WaitGraph> GetWaitsAsync(Func<string, bool> isWanted, CancellationToken cancellation) =>
+        _services.Deadlocks.ReadAsync(isWanted, cancellation);
 
     /// <summary>Whether the token is that of a present holder of the lock; never that of a waiter.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
@@ -159,9 +173,15 @@ public sealed class Locks
     public async Task<LeaseState?> GetLeaseAsync(string leaseId, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(leaseId);
-        return Lease.Parse(_services.Options.Root, leaseId) is { } lease
-            && await new LeaseReader(_services).FindAsync(lease, cancellation).ConfigureAwait(false) is (var holder, { Held.Record: var record })
-            ? new LeaseState(lease.Resource.Name, holder, TimeSpan.FromMilliseconds(record.TtlMs)) { Kind = lease.Resource.Kind.Name, Locks = record.Locks }
+        return
+            Lease.Parse(_services.Options.Root, leaseId) is { } lease
+            && await new LeaseReader(_services).FindAsync(lease, cancellation).ConfigureAwait(false)
+                is (var holder, { Held.Record: var record })
+            ? new LeaseState(lease.Resource.Name, holder, TimeSpan.FromMilliseconds(record.TtlMs))
+            {
+                Kind = lease.Resource.Kind.Name,
+                Locks = record.Locks,
+            }
             : null;
     }
 
@@ -182,8 +202,11 @@ public sealed class Locks
         foreach (Holder holder in queue.Holders.Where(one => Lease.IsNode(one.Node)))
         {
             var lease = new Lease(resource, holder.Node);
-            if (await new LeaseReader(_services).FindAsync(lease, cancellation).ConfigureAwait(false) is (var found, { Held.Record: var record })
-                && record.Metadata?.GetValueOrDefault(key) == text)
+            if (
+                await new LeaseReader(_services).FindAsync(lease, cancellation).ConfigureAwait(false)
+                    is (var found, { Held.Record: var record })
+                && record.Metadata?.GetValueOrDefault(key) == text
+            )
             {
                 return new FoundLease(lease.Id, found, record.Principal);
             }
@@ -204,7 +227,8 @@ public sealed class Locks
             _services,
             await ListenAsync(_leases.Resource(name), cancellation).ConfigureAwait(false),
             async token => new LockEvent(LockEventType.Resync, name) { State = await GetAsync(name, token).ConfigureAwait(false) },
-            lastEventId);
+            lastEventId
+        );
     }
 
     /// <summary>
@@ -231,7 +255,8 @@ public sealed class Locks
             {
                 return new Subscription<LockEvent>(_services, listener, PresentAsync, from)
                 {
-                    IsWanted = next => next.IsResync ? next.Lease is null : next.Lease == node && (IsEnd(next) || next.Type == LockEventType.ExpiringSoon),
+                    IsWanted = next =>
+                        next.IsResync ? next.Lease is null : next.Lease == node && (IsEnd(next) || next.Type == LockEventType.ExpiringSoon),
                     IsLast = IsEnd,
                 };
             }
@@ -255,7 +280,11 @@ public sealed class Locks
     private async Task<AcquireResult> ReacquireAsync(string name, AcquireOptions options, CancellationToken cancellation)
     {
         Lease? lease = _leases.Find(name, options.LeaseId!);
-        if (lease is not null && await new LeaseReader(_services).FindAsync(lease, cancellation).ConfigureAwait(false) is (var holder, _) && holder.Mode != options.Mode)
+        if (
+            lease is not null
+            && await new LeaseReader(_services).FindAsync(lease, cancellation).ConfigureAwait(false) is (var holder, _)
+            && holder.Mode != options.Mode
+        )
         {
             return new AcquireResult.OtherMode(holder.Mode);
         }

@@ -30,18 +30,23 @@ public sealed class ManyLeases
 
     private readonly OpenFeeds<BrokenLease> _broken;
 
-    internal ManyLeases(LeaseServices services, OpenFeeds<BrokenLease> broken) => (_services, _batches, _broken) = (services, new LeaseBatches(services), broken);
+    internal ManyLeases(LeaseServices services, OpenFeeds<BrokenLease> broken) =>
+        (_services, _batches, _broken) = (services, new LeaseBatches(services), broken);
 
     /// <summary>Opens a stream of the leases that are broken, whoever has them; dispose it to stop. One is enough for all that a program holds.</summary>
     /// <param name="lastEventId">The id of the last event of an earlier stream, to go on behind it if that is still known; null for none.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
     /// <exception cref="TooManyWaitersException">This instance serves as many streams as it may.</exception>
-    public async Task<Subscription<BrokenLease>> ListenToBrokenAsync(string? lastEventId, CancellationToken cancellation) => new(
-        _services,
-        await _broken.ListenAsync(BrokenLeaseFeed.FolderOf(_services), () => new BrokenLeaseFeed(_services), cancellation).ConfigureAwait(false),
-        _ => Task.FromResult<BrokenLease?>(new BrokenLease(FencingToken: null)),
-        lastEventId);
+    public async Task<Subscription<BrokenLease>> ListenToBrokenAsync(string? lastEventId, CancellationToken cancellation) =>
+        new(
+            _services,
+            await _broken
+                .ListenAsync(BrokenLeaseFeed.FolderOf(_services), () => new BrokenLeaseFeed(_services), cancellation)
+                .ConfigureAwait(false),
+            _ => Task.FromResult<BrokenLease?>(new BrokenLease(FencingToken: null)),
+            lastEventId
+        );
 
     /// <summary>Renews leases: each lasts its TTL from the moment this request was sent, at least.</summary>
     /// <param name="leaseIds">1 to <see cref="MaxLeases"/>. One that is named twice counts once.</param>
@@ -62,16 +67,24 @@ public sealed class ManyLeases
             key,
             async (record, deadline) =>
             {
-                RenewedLeases renewed = await RenewAllAsync(new RenewTerms(ttl, MayShorten: true), deadline, cancellation).ConfigureAwait(false);
+                RenewedLeases renewed = await RenewAllAsync(new RenewTerms(ttl, MayShorten: true), deadline, cancellation)
+                    .ConfigureAwait(false);
                 await RecordAsync(renewed.Renewed.Count > 0 ? record : null, [], deadline).ConfigureAwait(false);
                 return renewed;
             },
-            async (_, deadline) => (await RenewAllAsync(new RenewTerms(ttl, MayShorten: false), deadline, CancellationToken.None).ConfigureAwait(false), true));
+            async (_, deadline) =>
+                (await RenewAllAsync(new RenewTerms(ttl, MayShorten: false), deadline, CancellationToken.None).ConfigureAwait(false), true)
+        );
 
         async Task<RenewedLeases> RenewAllAsync(RenewTerms terms, Deadline deadline, CancellationToken token)
         {
-            LockGrant?[] grants = await _batches.ServeAsync(
-                asked, seen => new Renewal(_services, seen.Lease, terms, record: null) { Seen = seen }.RunAsync(deadline, token), deadline).ConfigureAwait(false);
+            LockGrant?[] grants = await _batches
+                .ServeAsync(
+                    asked,
+                    seen => new Renewal(_services, seen.Lease, terms, record: null) { Seen = seen }.RunAsync(deadline, token),
+                    deadline
+                )
+                .ConfigureAwait(false);
             return new RenewedLeases([.. grants.OfType<LockGrant>()], LostOf(asked, grants));
         }
     }
@@ -93,12 +106,18 @@ public sealed class ManyLeases
             key?.Ending(),
             async (record, deadline) =>
             {
-                Lease?[] ended = await _batches.ServeAsync(
-                    asked,
-                    async seen => await _services.EndAsync(seen.Lease, seen.Held.Record, new Ending(seen.Lease.Node), deadline).ConfigureAwait(false)
-                        ? seen.Lease
-                        : null,
-                    deadline).ConfigureAwait(false);
+                Lease?[] ended = await _batches
+                    .ServeAsync(
+                        asked,
+                        async seen =>
+                            await _services
+                                .EndAsync(seen.Lease, seen.Held.Record, new Ending(seen.Lease.Node), deadline)
+                                .ConfigureAwait(false)
+                                ? seen.Lease
+                                : null,
+                        deadline
+                    )
+                    .ConfigureAwait(false);
                 string[] lost = LostOf(asked, ended);
                 int[] places = [.. ended.Index().Where(one => one.Item is null).Select(one => one.Index)];
                 await RecordAsync(lost.Length < asked.Length ? record : null, places, deadline).ConfigureAwait(false);
@@ -108,7 +127,8 @@ public sealed class ManyLeases
             {
                 int[] lost = JsonSerializer.Deserialize(outcome.Json.Span, ManyLeasesJson.Default.Int32Array)!;
                 return new ReleasedLeases(asked.Length - lost.Length, [.. lost.Select(place => asked[place])]);
-            });
+            }
+        );
     }
 
     private static string[] Distinct(IReadOnlyList<string> leaseIds)
@@ -137,7 +157,10 @@ public sealed class ManyLeases
 
         var unit = new AtomicWrite(record.Path);
         record.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(lost, ManyLeasesJson.Default.Int32Array));
-        await _services.Lanes.CommitAsync(unit, deadline, CancellationToken.None).AfterEffectAsync("The leases were served, but that could not be recorded.").ConfigureAwait(false);
+        await _services
+            .Lanes.CommitAsync(unit, deadline, CancellationToken.None)
+            .AfterEffectAsync("The leases were served, but that could not be recorded.")
+            .ConfigureAwait(false);
     }
 }
 

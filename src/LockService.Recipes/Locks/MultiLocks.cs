@@ -51,7 +51,12 @@ public sealed class MultiLocks
         }
 
         LockMember[] ordered = [.. locks.OrderBy(one => one.Name, StringComparer.Ordinal)];
-        return _leases.AcquireAsync([.. ordered.Select(one => _leases.Resource(one.Name))], [.. ordered.Select(one => one.Mode)], options, cancellation);
+        return _leases.AcquireAsync(
+            [.. ordered.Select(one => _leases.Resource(one.Name))],
+            [.. ordered.Select(one => one.Mode)],
+            options,
+            cancellation
+        );
     }
 
     /// <summary>Renews a lease on all of its locks: it lasts its TTL from the moment this request was sent, at least.</summary>

@@ -63,7 +63,9 @@ public sealed class Once
             return known;
         }
 
-        AcquireResult result = await _leases.AcquireAsync(key, LockMode.Exclusive, options with { Wait = TimeSpan.Zero }, cancellation).ConfigureAwait(false);
+        AcquireResult result = await _leases
+            .AcquireAsync(key, LockMode.Exclusive, options with { Wait = TimeSpan.Zero }, cancellation)
+            .ConfigureAwait(false);
         return result is AcquireResult.Held && options.Wait > TimeSpan.Zero
             ? await WaitAsync(key, options, present.Zxid ?? 0, cancellation).ConfigureAwait(false)
             : await ConcludeAsync(key, options, result, cancellation).ConfigureAwait(false);
@@ -79,17 +81,27 @@ public sealed class Once
     /// <returns>False if the lease has ended, was released, or never was: nothing was published.</returns>
     /// <inheritdoc cref="Locks.RenewAsync" path="/exception"/>
     public async Task<bool> PublishAsync(
-        string key, string leaseId, ReadOnlyMemory<byte> value, TimeSpan ttl, KeyedRequest? request, CancellationToken cancellation)
+        string key,
+        string leaseId,
+        ReadOnlyMemory<byte> value,
+        TimeSpan ttl,
+        KeyedRequest? request,
+        CancellationToken cancellation
+    )
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, MaxValueBytes, nameof(value));
         ArgumentOutOfRangeException.ThrowIfLessThan(ttl, TimeSpan.FromMilliseconds(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(ttl, LongestTtl);
         Lease? lease = _leases.Find(key, leaseId);
         await _services.Time.KnownAsync(cancellation).ConfigureAwait(false);
-        return await _services.Keyed.RunAsync(
-            request,
-            async (record, deadline) => lease is not null && await PublishAsync(lease, value, ttl, record, deadline).ConfigureAwait(false),
-            _ => true).ConfigureAwait(false);
+        return await _services
+            .Keyed.RunAsync(
+                request,
+                async (record, deadline) =>
+                    lease is not null && await PublishAsync(lease, value, ttl, record, deadline).ConfigureAwait(false),
+                _ => true
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Renews the loader's lease.</summary>
@@ -99,7 +111,8 @@ public sealed class Once
 
     /// <summary>Ends the loader's lease without a value: the next who waits becomes the loader.</summary>
     /// <inheritdoc cref="Locks.ReleaseAsync"/>
-    public Task<bool> ReleaseAsync(string name, string leaseId, KeyedRequest? key) => _leases.ReleaseAsync(_leases.Find(name, leaseId), key);
+    public Task<bool> ReleaseAsync(string name, string leaseId, KeyedRequest? key) =>
+        _leases.ReleaseAsync(_leases.Find(name, leaseId), key);
 
     /// <summary>Makes the value stale, and ends the lease of a loader under way: it may have computed from what is old now.</summary>
     /// <param name="key">The value.</param>
@@ -116,12 +129,17 @@ public sealed class Once
             {
                 // The loader first: what it published until then is removed next, and it publishes nothing later.
                 await new ForceRelease(_services, resource, options, record: null).RunAsync(deadline).ConfigureAwait(false);
-                await _values.ChangeAsync(key, present => new(present.Content is not null, null, default), false, _ => true, null, cancellation)
-                    .AfterEffectAsync("There is no loader any more, but the value could not be removed.").ConfigureAwait(false);
-                await RememberAsync(resource, record, deadline).AfterEffectAsync("The value was removed, but that could not be recorded.").ConfigureAwait(false);
+                await _values
+                    .ChangeAsync(key, present => new(present.Content is not null, null, default), false, _ => true, null, cancellation)
+                    .AfterEffectAsync("There is no loader any more, but the value could not be removed.")
+                    .ConfigureAwait(false);
+                await RememberAsync(resource, record, deadline)
+                    .AfterEffectAsync("The value was removed, but that could not be recorded.")
+                    .ConfigureAwait(false);
                 return true;
             },
-            _ => true);
+            _ => true
+        );
     }
 
     /// <summary>Waits for the value and for the turn to compute it.</summary>
@@ -129,7 +147,15 @@ public sealed class Once
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         bool isAnswered = false;
-        Task<AcquireResult> turn = _leases.AcquireAsync(key, LockMode.Exclusive, options with { IsAnswered = () => isAnswered }, either.Token);
+        Task<AcquireResult> turn = _leases.AcquireAsync(
+            key,
+            LockMode.Exclusive,
+            options with
+            {
+                IsAnswered = () => isAnswered,
+            },
+            either.Token
+        );
         Task<OnceResult> value = HearAsync(key, after, either.Token);
         if (await Task.WhenAny(turn, value).ConfigureAwait(false) == value && value.IsCompletedSuccessfully)
         {
@@ -198,8 +224,14 @@ public sealed class Once
     /// <summary>Ends a lease of which no caller is told, however long that takes.</summary>
     private void GiveBack(LockGrant grant) => _services.Calls.Run(() => _leases.ReleaseAsync(_leases.Find(grant.LeaseId), key: null));
 
-    private async Task<OnceResult> HearAsync(string key, long after, CancellationToken cancellation) => ReaderOf((await _values.HearAsync(
-        _feeds, key, after, value => ReaderOf(value.Content) is not null, cancellation).ConfigureAwait(false)).Content)
+    private async Task<OnceResult> HearAsync(string key, long after, CancellationToken cancellation) =>
+        ReaderOf(
+            (
+                await _values
+                    .HearAsync(_feeds, key, after, value => ReaderOf(value.Content) is not null, cancellation)
+                    .ConfigureAwait(false)
+            ).Content
+        )
         // It was good a moment ago.
         ?? (OnceResult)new OnceResult.NotLoaded();
 
@@ -209,16 +241,22 @@ public sealed class Once
         DocumentParticipant<LeaseQueue?, bool> queue = _services.Of(LeaseKind.Once).Queues.Borrow(lease.Resource.Name);
         var loader = new LeasePart(_services, lease, [queue]);
         var computed = new ComputedValue(value, _services.Time.Now, (long)ttl.TotalMilliseconds);
-        return await new MultiDocumentTransaction(_services, [document, queue, loader]).RunAsync(
-            () => loader.TryRelease() && document.Apply(_ => new(true, computed, default)).IsEffective,
-            unit => record?.AddTo(unit, "{}"u8),
-            deadline).ConfigureAwait(false) is not null;
+        return await new MultiDocumentTransaction(_services, [document, queue, loader])
+            .RunAsync(
+                () => loader.TryRelease() && document.Apply(_ => new(true, computed, default)).IsEffective,
+                unit => record?.AddTo(unit, "{}"u8),
+                deadline
+            )
+            .ConfigureAwait(false)
+            is not null;
     }
 
     private OnceResult.Reader? ReaderOf(ComputedValue? value)
     {
         long now = _services.Time.Now;
-        return value is null || value.IsStale(now) ? null : new OnceResult.Reader(value.Json, TimeSpan.FromMilliseconds(Math.Max(0, now - value.At)));
+        return value is null || value.IsStale(now)
+            ? null
+            : new OnceResult.Reader(value.Json, TimeSpan.FromMilliseconds(Math.Max(0, now - value.At)));
     }
 
     /// <summary>What was done took several transactions, each of which may be repeated: the record of the request comes last.</summary>
@@ -236,9 +274,7 @@ public sealed class Once
 /// <summary>The answer to who wants a value: <see cref="Reader"/>, <see cref="Loader"/>, <see cref="NotLoaded"/> or <see cref="Ended"/>.</summary>
 public abstract record OnceResult
 {
-    private OnceResult()
-    {
-    }
+    private OnceResult() { }
 
     /// <summary>There is a value.</summary>
     /// <param name="Json">The value.</param>

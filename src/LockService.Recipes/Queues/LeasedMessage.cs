@@ -11,14 +11,23 @@ namespace LockService.Recipes;
 /// <param name="EnqueuedAt">When it was enqueued, by a server's wall clock; for people to read.</param>
 /// <param name="Lease">How long it is hidden from other consumers, counted from the sending of the request plus the time waited.</param>
 public sealed record LeasedMessage(
-    string MessageId, string LeaseId, ReadOnlyMemory<byte> Body, int Priority, int DeliveryCount, DateTimeOffset EnqueuedAt, TimeSpan Lease)
+    string MessageId,
+    string LeaseId,
+    ReadOnlyMemory<byte> Body,
+    int Priority,
+    int DeliveryCount,
+    DateTimeOffset EnqueuedAt,
+    TimeSpan Lease
+)
 {
-    internal static LeasedMessage Of(DeliveryId id, MessageContent content, int deliveryCount, TimeSpan lease) => new(
-        DeliveryId.MessageId(id.Life, id.Message),
-        id.ToLeaseId(),
-        content.Body,
-        id.Message.Priority,
-        deliveryCount,
-        DateTimeOffset.FromUnixTimeMilliseconds(content.EnqueuedAtMs),
-        lease);
+    internal static LeasedMessage Of(DeliveryId id, MessageContent content, int deliveryCount, TimeSpan lease) =>
+        new(
+            DeliveryId.MessageId(id.Life, id.Message),
+            id.ToLeaseId(),
+            content.Body,
+            id.Message.Priority,
+            deliveryCount,
+            DateTimeOffset.FromUnixTimeMilliseconds(content.EnqueuedAtMs),
+            lease
+        );
 }

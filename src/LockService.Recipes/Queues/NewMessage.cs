@@ -36,17 +36,31 @@ public sealed record NewMessage(ReadOnlyMemory<byte> Body)
     internal static void ThrowIfInvalid(IReadOnlyList<NewMessage> messages)
     {
         ArgumentNullException.ThrowIfNull(messages);
-        if (messages.Count is 0 or > MaxMessages || messages.Any(message => message.Body.Length > MaxBodyBytes) || messages.Sum(message => message.Body.Length) > MaxBytes)
+        if (
+            messages.Count is 0 or > MaxMessages
+            || messages.Any(message => message.Body.Length > MaxBodyBytes)
+            || messages.Sum(message => message.Body.Length) > MaxBytes
+        )
         {
             throw new ArgumentException(
-                $"1 to {MaxMessages} messages of at most {MaxBodyBytes} bytes each and {MaxBytes} together are allowed.", nameof(messages));
+                $"1 to {MaxMessages} messages of at most {MaxBodyBytes} bytes each and {MaxBytes} together are allowed.",
+                nameof(messages)
+            );
         }
 
-        if (messages.Any(message => message.Priority is < 0 or >= MessageName.Priorities
-            || message.Delay < TimeSpan.Zero || message.Delay > LongestDelay
-            || message.TimeToLive < TimeSpan.FromMilliseconds(1) || message.TimeToLive > s_longestLife
-            || message.TimeToLive < message.Delay || message.GroupId?.EnumerateRunes().Count() is 0 or > MaxKeyLength || message.GroupId?.Any(char.IsControl) == true
-            || message.DeduplicationKey?.EnumerateRunes().Count() is 0 or > MaxKeyLength))
+        if (
+            messages.Any(message =>
+                message.Priority is < 0 or >= MessageName.Priorities
+                || message.Delay < TimeSpan.Zero
+                || message.Delay > LongestDelay
+                || message.TimeToLive < TimeSpan.FromMilliseconds(1)
+                || message.TimeToLive > s_longestLife
+                || message.TimeToLive < message.Delay
+                || message.GroupId?.EnumerateRunes().Count() is 0 or > MaxKeyLength
+                || message.GroupId?.Any(char.IsControl) == true
+                || message.DeduplicationKey?.EnumerateRunes().Count() is 0 or > MaxKeyLength
+            )
+        )
         {
             throw new ArgumentException("A priority, a delay, a time to live, a key or a group is out of its range.", nameof(messages));
         }

@@ -16,7 +16,8 @@ public sealed class QueueMessages
     /// <param name="services">What the steps share.</param>
     /// <param name="moves">What becomes of messages.</param>
     /// <param name="find">What this instance knows of a queue; fails for what is no name, and while the instance is shutting down.</param>
-    internal QueueMessages(QueueServices services, DeliveryMoves moves, Func<string, KnownQueue> find) => (_services, _moves, _find) = (services, moves, find);
+    internal QueueMessages(QueueServices services, DeliveryMoves moves, Func<string, KnownQueue> find) =>
+        (_services, _moves, _find) = (services, moves, find);
 
     /// <summary>Shows messages in the order in which they leave.</summary>
     /// <param name="name">The queue.</param>
@@ -53,7 +54,13 @@ public sealed class QueueMessages
     /// <returns>What became of it, and the message's id after it.</returns>
     /// <inheritdoc cref="Queues.AckAsync" path="/exception"/>
     public Task<(MessageChange Change, string MessageId)> ChangeAsync(
-        string name, string messageId, TimeSpan? delay, int? priority, KeyedRequest? key, CancellationToken cancellation)
+        string name,
+        string messageId,
+        TimeSpan? delay,
+        int? priority,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? default, NewMessage.LongestDelay);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(priority ?? 0, MessageName.Priorities);
@@ -61,7 +68,8 @@ public sealed class QueueMessages
         return _services.Keyed.RunAsync(
             key,
             (record, deadline) => changes.ChangeAsync(messageId, delay, priority, record, deadline, cancellation),
-            outcome => (MessageChange.Done, QueueOutcome.Parse(outcome.Json)[0]));
+            outcome => (MessageChange.Done, QueueOutcome.Parse(outcome.Json)[0])
+        );
     }
 
     /// <summary>Removes a message.</summary>
@@ -75,7 +83,10 @@ public sealed class QueueMessages
     {
         var changes = new MessageChanges(_find(name), _services, _moves);
         return _services.Keyed.RunAsync(
-            key?.Ending(), (record, deadline) => changes.RemoveAsync(messageId, isForced, record, deadline, cancellation), _ => MessageChange.Done);
+            key?.Ending(),
+            (record, deadline) => changes.RemoveAsync(messageId, isForced, record, deadline, cancellation),
+            _ => MessageChange.Done
+        );
     }
 
     /// <summary>Removes all messages that are in a state.</summary>
@@ -101,7 +112,13 @@ public sealed class QueueMessages
     /// <param name="cancellation">Stops; what is back stays so.</param>
     /// <returns>How many; null if there is no such queue.</returns>
     /// <inheritdoc cref="Queues.AckAsync" path="/exception"/>
-    public Task<long?> RedriveAsync(string name, IReadOnlyList<string>? messageIds, long max, KeyedRequest? key, CancellationToken cancellation)
+    public Task<long?> RedriveAsync(
+        string name,
+        IReadOnlyList<string>? messageIds,
+        long max,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         var changes = new BacklogChanges(_find(name), _services, _moves);
         return _services.Keyed.RunAsync(key, (record, _) => changes.RedriveAsync(messageIds, max, record, cancellation), CountIn);
@@ -122,12 +139,15 @@ public sealed class QueueMessages
             await _services.Feeds.ListenAsync(path, () => new DeadLetterFeed(_services, name, path), cancellation).ConfigureAwait(false),
             async token => new QueueEvent(QueueEventType.Resync, name)
             {
-                State = await new QueueListing(_services).ReadAsync(name, token).ConfigureAwait(false) ?? new QueueState(name, new QueueSettings()),
+                State = await new QueueListing(_services).ReadAsync(name, token).ConfigureAwait(false)
+                    ?? new QueueState(name, new QueueSettings()),
             },
-            lastEventId);
+            lastEventId
+        );
     }
 
-    private static long? CountIn(Store.Idempotency.StoredOutcome outcome) => long.Parse(QueueOutcome.Parse(outcome.Json)[0], CultureInfo.InvariantCulture);
+    private static long? CountIn(Store.Idempotency.StoredOutcome outcome) =>
+        long.Parse(QueueOutcome.Parse(outcome.Json)[0], CultureInfo.InvariantCulture);
 }
 
 /// <summary>What became of the change of a message.</summary>

@@ -48,7 +48,9 @@ public sealed record QueueSettings
 
     /// <summary>Tells these settings from all others: whoever has seen them knows what they change, also if there were others meanwhile.</summary>
     internal long Version =>
-        BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(this, TailRecordJson.Default.QueueSettings))) & long.MaxValue;
+        BinaryPrimitives.ReadInt64BigEndian(
+            SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(this, TailRecordJson.Default.QueueSettings))
+        ) & long.MaxValue;
 
     /// <summary>How long a message stays hidden after so many deliveries.</summary>
     internal TimeSpan BackoffAfter(int deliveries)
@@ -60,10 +62,18 @@ public sealed record QueueSettings
 
     internal void ThrowIfInvalid()
     {
-        if (MaxLength is < 1 or > 1_000_000 || MaxDeliveries is < 0 or > MostDeliveries
-            || Backoff < TimeSpan.Zero || Backoff > NewMessage.LongestDelay || MaxBackoff < TimeSpan.Zero || MaxBackoff > NewMessage.LongestDelay
-            || !Enum.IsDefined(OnDeadLetter) || !Enum.IsDefined(Deduplicate)
-            || DeduplicationWindow < TimeSpan.FromSeconds(1) || DeduplicationWindow > s_longestWindow)
+        if (
+            MaxLength is < 1 or > 1_000_000
+            || MaxDeliveries is < 0 or > MostDeliveries
+            || Backoff < TimeSpan.Zero
+            || Backoff > NewMessage.LongestDelay
+            || MaxBackoff < TimeSpan.Zero
+            || MaxBackoff > NewMessage.LongestDelay
+            || !Enum.IsDefined(OnDeadLetter)
+            || !Enum.IsDefined(Deduplicate)
+            || DeduplicationWindow < TimeSpan.FromSeconds(1)
+            || DeduplicationWindow > s_longestWindow
+        )
         {
             throw new ArgumentOutOfRangeException(nameof(MaxLength), this, "A setting is out of its range.");
         }

@@ -51,7 +51,13 @@ public enum MessageState
 /// <param name="DeliveryCount">How often it was delivered.</param>
 /// <param name="EnqueuedAt">When it was enqueued, by a server's wall clock; for people to read.</param>
 public sealed record SeenMessage(
-    string MessageId, MessageState State, ReadOnlyMemory<byte> Body, int Priority, int DeliveryCount, DateTimeOffset EnqueuedAt)
+    string MessageId,
+    MessageState State,
+    ReadOnlyMemory<byte> Body,
+    int Priority,
+    int DeliveryCount,
+    DateTimeOffset EnqueuedAt
+)
 {
     /// <summary>Its group; null if it has none.</summary>
     public string? GroupId { get; init; }

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using LockService.Recipes.Queueing;
+using LockService.Recipes.Queueing.Backlog;
 using LockService.Recipes.Queueing.Deliveries;
 using LockService.Recipes.Queueing.Dequeueing;
 using LockService.Recipes.Queueing.Enqueueing;
-using LockService.Recipes.Queueing.Backlog;
 using LockService.Recipes.Queueing.Upkeep;
 using LockService.Recipes.Store;
 
@@ -85,25 +85,34 @@ public sealed class Queues
     /// <exception cref="IdempotencyMismatchException">The key was used for another request. Nothing was done.</exception>
     /// <exception cref="IdempotencyInProgressException">The same request is being served. Nothing was done for this one.</exception>
     public async Task<IReadOnlyList<string>> EnqueueAsync(
-        string name, IReadOnlyList<NewMessage> messages, KeyedRequest? key, CancellationToken cancellation)
+        string name,
+        IReadOnlyList<NewMessage> messages,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         LocalQueue queue = Find(name);
         NewMessage.ThrowIfInvalid(messages);
-        bool isTimed = messages.Any(message => message.TimeToLive is not null || message.Delay > TimeSpan.Zero || message.DeduplicationKey is not null);
+        bool isTimed = messages.Any(message =>
+            message.TimeToLive is not null || message.Delay > TimeSpan.Zero || message.DeduplicationKey is not null
+        );
         if (isTimed)
         {
             await _services.Time.KnownAsync(cancellation).ConfigureAwait(false);
         }
 
-        return await _services.Keyed.RunAsync(
-            key,
-            (record, deadline) =>
-            {
-                var call = new EnqueueCall(messages, deadline, record);
-                queue.Enqueues.Add(call);
-                return call.AnswerAsync(cancellation);
-            },
-            outcome => QueueOutcome.Parse(outcome.Json)).ConfigureAwait(false);
+        return await _services
+            .Keyed.RunAsync(
+                key,
+                (record, deadline) =>
+                {
+                    var call = new EnqueueCall(messages, deadline, record);
+                    queue.Enqueues.Add(call);
+                    return call.AnswerAsync(cancellation);
+                },
+                outcome => QueueOutcome.Parse(outcome.Json)
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Leases the first messages that are ready: those of higher priority first, then in the order they came.</summary>
@@ -133,7 +142,8 @@ public sealed class Queues
         KeyedRequest? key,
         CancellationToken cancellation,
         CallerLiveness? liveness = null,
-        string? owner = null)
+        string? owner = null
+    )
     {
         LocalQueue queue = Find(name);
         ArgumentOutOfRangeException.ThrowIfLessThan(max, 1);
@@ -143,9 +153,16 @@ public sealed class Queues
         cancellation.ThrowIfCancellationRequested();
         return _services.Keyed.RunAsync(
             key,
-            (record, _) => StandInLineAsync(queue, new PendingDequeue(max, lease, owner, Deadline.After(wait, _services.Clock).Timestamp, record, liveness), wait, cancellation),
+            (record, _) =>
+                StandInLineAsync(
+                    queue,
+                    new PendingDequeue(max, lease, owner, Deadline.After(wait, _services.Clock).Timestamp, record, liveness),
+                    wait,
+                    cancellation
+                ),
             async (outcome, deadline) =>
-                (await Calls(queue).RepeatAsync(QueueOutcome.Parse(outcome.Json), lease, deadline).ConfigureAwait(false), true));
+                (await Calls(queue).RepeatAsync(QueueOutcome.Parse(outcome.Json), lease, deadline).ConfigureAwait(false), true)
+        );
     }
 
     /// <summary>Removes leased messages for good, all that can be or, if an exception is thrown, none.</summary>
@@ -160,8 +177,11 @@ public sealed class Queues
     /// <exception cref="IdempotencyMismatchException">The key was used for another request. Nothing was done.</exception>
     /// <exception cref="IdempotencyInProgressException">The same request is being served. Nothing was done for this one.</exception>
     public Task<IReadOnlyList<string>> AckAsync(
-        string name, IReadOnlyList<string> leaseIds, KeyedRequest? key, CancellationToken cancellation) =>
-        ChangeLeasesAsync(name, leaseIds, (_, _) => null, key, cancellation);
+        string name,
+        IReadOnlyList<string> leaseIds,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    ) => ChangeLeasesAsync(name, leaseIds, (_, _) => null, key, cancellation);
 
     /// <summary>Gives leased messages back: they are ready again at their old places, or dead letters if they were delivered too often.</summary>
     /// <param name="name">The queue.</param>
@@ -173,7 +193,13 @@ public sealed class Queues
     /// <returns>The leases that had ended before.</returns>
     /// <inheritdoc cref="AckAsync" path="/exception"/>
     public async Task<IReadOnlyList<string>> NackAsync(
-        string name, IReadOnlyList<string> leaseIds, TimeSpan? delay, KeyedRequest? key, CancellationToken cancellation, string? reason = null)
+        string name,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan? delay,
+        KeyedRequest? key,
+        CancellationToken cancellation,
+        string? reason = null
+    )
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay ?? default, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? default, NewMessage.LongestDelay);
@@ -187,7 +213,13 @@ public sealed class Queues
         // The messages have to come back, however full the store is. Their reasons have not to be there.
         reason = _services.Lanes.Budget.IsNearlyFull ? null : reason;
         return await ChangeLeasesAsync(
-            name, leaseIds, (leased, settings) => leased.Ended(settings, DeliveryEnd.Nacked, reason, delay, _services.Time.Now), key, cancellation).ConfigureAwait(false);
+                name,
+                leaseIds,
+                (leased, settings) => leased.Ended(settings, DeliveryEnd.Nacked, reason, delay, _services.Time.Now),
+                key,
+                cancellation
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Lets leases begin anew.</summary>
@@ -199,11 +231,21 @@ public sealed class Queues
     /// <returns>The leases that had ended before.</returns>
     /// <inheritdoc cref="AckAsync" path="/exception"/>
     public Task<IReadOnlyList<string>> ExtendAsync(
-        string name, IReadOnlyList<string> leaseIds, TimeSpan? lease, KeyedRequest? key, CancellationToken cancellation)
+        string name,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan? lease,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         AcquireOptions.ThrowIfInvalidTtl(lease ?? TimeSpan.FromSeconds(1));
         return ChangeLeasesAsync(
-            name, leaseIds, (leased, _) => lease is { } time ? leased with { LeaseMs = (long)time.TotalMilliseconds } : leased, key, cancellation);
+            name,
+            leaseIds,
+            (leased, _) => lease is { } time ? leased with { LeaseMs = (long)time.TotalMilliseconds } : leased,
+            key,
+            cancellation
+        );
     }
 
     /// <summary>Counts the messages of a queue. Sees every change acknowledged before.</summary>
@@ -236,15 +278,23 @@ public sealed class Queues
     /// <param name="cancellation">Stops waiting for the answer.</param>
     /// <returns>The queue after it, with these settings whatever others have set since; null if the condition did not hold and nothing was changed.</returns>
     /// <inheritdoc cref="AckAsync" path="/exception"/>
-    public async Task<QueueState?> SetAsync(string name, QueueSettings settings, StateCondition condition, KeyedRequest? key, CancellationToken cancellation)
+    public async Task<QueueState?> SetAsync(
+        string name,
+        QueueSettings settings,
+        StateCondition condition,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(condition);
         settings.ThrowIfInvalid();
         QueueChanges changes = Changes(name);
-        return await _services.Keyed.RunAsync(
-            key, (record, deadline) => changes.SetAsync(settings, condition, record, deadline, cancellation), _ => true).ConfigureAwait(false)
-            ? await ReadChangedAsync(name, state => (state ?? new QueueState(name, settings)) with { Settings = settings }, cancellation).ConfigureAwait(false)
+        return await _services
+            .Keyed.RunAsync(key, (record, deadline) => changes.SetAsync(settings, condition, record, deadline, cancellation), _ => true)
+            .ConfigureAwait(false)
+            ? await ReadChangedAsync(name, state => (state ?? new QueueState(name, settings)) with { Settings = settings }, cancellation)
+                .ConfigureAwait(false)
             : null;
     }
 
@@ -273,7 +323,10 @@ public sealed class Queues
         ArgumentNullException.ThrowIfNull(condition);
         QueueChanges changes = Changes(name);
         return _services.Keyed.RunAsync(
-            key?.Ending(), (record, deadline) => changes.RemoveAsync(condition, record, deadline, cancellation), _ => RemoveResult.Removed);
+            key?.Ending(),
+            (record, deadline) => changes.RemoveAsync(condition, record, deadline, cancellation),
+            _ => RemoveResult.Removed
+        );
     }
 
     /// <summary>Lets a queue hand out no more messages, or again. It takes messages all the while, and those on lease can be acknowledged.</summary>
@@ -286,8 +339,15 @@ public sealed class Queues
     public async Task<QueueState?> PauseAsync(string name, bool pauses, KeyedRequest? key, CancellationToken cancellation)
     {
         QueueChanges changes = Changes(name);
-        return await _services.Keyed.RunAsync(key, (record, deadline) => changes.PauseAsync(pauses, record, deadline, cancellation), _ => true).ConfigureAwait(false)
-            ? await ReadChangedAsync(name, state => (state ?? new QueueState(name, new QueueSettings())) with { IsPaused = pauses }, cancellation).ConfigureAwait(false)
+        return await _services
+            .Keyed.RunAsync(key, (record, deadline) => changes.PauseAsync(pauses, record, deadline, cancellation), _ => true)
+            .ConfigureAwait(false)
+            ? await ReadChangedAsync(
+                    name,
+                    state => (state ?? new QueueState(name, new QueueSettings())) with { IsPaused = pauses },
+                    cancellation
+                )
+                .ConfigureAwait(false)
             : null;
     }
 
@@ -303,14 +363,16 @@ public sealed class Queues
         IReadOnlyList<string> leaseIds,
         Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
         KeyedRequest? key,
-        CancellationToken cancellation)
+        CancellationToken cancellation
+    )
     {
         LocalQueue queue = Find(name);
         ArgumentNullException.ThrowIfNull(leaseIds);
         return _services.Keyed.RunAsync(
             key?.Ending(),
             (record, deadline) => Calls(queue).ServeAsync(leaseIds, next, record, deadline, cancellation),
-            outcome => QueueOutcome.Parse(outcome.Json));
+            outcome => QueueOutcome.Parse(outcome.Json)
+        );
     }
 
     private QueueChanges Changes(string name) => new(Find(name).Known, _services);
@@ -348,10 +410,17 @@ public sealed class Queues
     }
 
     private async Task<IReadOnlyList<LeasedMessage>> StandInLineAsync(
-        LocalQueue queue, PendingDequeue taker, TimeSpan wait, CancellationToken cancellation)
+        LocalQueue queue,
+        PendingDequeue taker,
+        TimeSpan wait,
+        CancellationToken cancellation
+    )
     {
         using IDisposable? seat = wait > TimeSpan.Zero ? _services.Seats.Take(1) : null;
-        using CancellationTokenRegistration draining = _services.Draining.UnsafeRegister(static state => ((DequeueLoop)state!).Signal(), queue.DequeueLoop);
+        using CancellationTokenRegistration draining = _services.Draining.UnsafeRegister(
+            static state => ((DequeueLoop)state!).Signal(),
+            queue.DequeueLoop
+        );
         queue.DequeueLoop.Add(taker);
         return await taker.AnswerAsync(cancellation).ConfigureAwait(false);
     }

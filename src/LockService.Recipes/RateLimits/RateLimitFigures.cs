@@ -29,7 +29,9 @@ public sealed record CalendarPeriod(bool IsMonth, TimeZoneInfo Zone)
     /// <summary>Finds a period by its name, and its time zone by that of the IANA.</summary>
     /// <returns>Null if there is none, or this machine does not know the time zone.</returns>
     public static CalendarPeriod? Of(string name, string timeZone) =>
-        name is Day or Month && TimeZoneInfo.TryFindSystemTimeZoneById(timeZone, out TimeZoneInfo? zone) ? new CalendarPeriod(name == Month, zone) : null;
+        name is Day or Month && TimeZoneInfo.TryFindSystemTimeZoneById(timeZone, out TimeZoneInfo? zone)
+            ? new CalendarPeriod(name == Month, zone)
+            : null;
 
     /// <summary>Reads a period that <see cref="ToString"/> has written; null if it is none.</summary>
     internal static CalendarPeriod? Parse(string text) => text.Split(Separator, 2) is [var name, var zone] ? Of(name, zone) : null;

@@ -21,7 +21,10 @@ internal static class RateLimitKind
     private const int HeadOfWindow = 4;
 
     internal static DocumentKind<RateLimitLevel?, TakeOutcome> Instance { get; } =
-        new("rate-limits", Read, Write, TakeOutcomeJson.Default.TakeOutcome) { IsOver = static (level, now, wall) => level!.IsFull(level.Figures.IsCalendar ? wall : now) };
+        new("rate-limits", Read, Write, TakeOutcomeJson.Default.TakeOutcome)
+        {
+            IsOver = static (level, now, wall) => level!.IsFull(level.Figures.IsCalendar ? wall : now),
+        };
 
     private static RateLimitLevel? Read(ReadOnlyMemory<byte> data)
     {
@@ -32,7 +35,10 @@ internal static class RateLimitKind
             return parts.Length >= FewestOfBucket && parts.Length <= numbers.Length && TryNumbers(parts, numbers)
                 ? new TokenBucket(numbers[0], numbers[1], new RateLimitFigures(numbers[2], numbers[3], numbers[4], null))
                 {
-                    Above = numbers[5], SkippedMs = numbers[6], Waiting = new WaitingCosts(numbers[7], numbers[8]), Larger = numbers[9],
+                    Above = numbers[5],
+                    SkippedMs = numbers[6],
+                    Waiting = new WaitingCosts(numbers[7], numbers[8]),
+                    Larger = numbers[9],
                 }
                 : null;
         }
@@ -50,7 +56,10 @@ internal static class RateLimitKind
             takings.Add(new Taking(rest[0] - rest[i], rest[i + 1]));
         }
 
-        return new SlidingWindow(rest[0], new RateLimitFigures(rest[1], rest[2], null, period), takings.MoveToImmutable()) { SkippedMs = rest[3] };
+        return new SlidingWindow(rest[0], new RateLimitFigures(rest[1], rest[2], null, period), takings.MoveToImmutable())
+        {
+            SkippedMs = rest[3],
+        };
     }
 
     private static bool TryNumbers(ReadOnlySpan<string> parts, Span<long> numbers)
@@ -89,7 +98,8 @@ internal static class RateLimitKind
         var bucket = (TokenBucket)level;
         string text = string.Create(
             CultureInfo.InvariantCulture,
-            $"{bucket.Level} {bucket.At} {figures.Limit} {figures.WindowMs} {figures.Burst} {bucket.Above} {bucket.SkippedMs} {bucket.Waiting.Unit} {bucket.Waiting.Most} {bucket.Larger}");
+            $"{bucket.Level} {bucket.At} {figures.Limit} {figures.WindowMs} {figures.Burst} {bucket.Above} {bucket.SkippedMs} {bucket.Waiting.Unit} {bucket.Waiting.Most} {bucket.Larger}"
+        );
         while (text.EndsWith(Zero, StringComparison.Ordinal))
         {
             text = text[..^Zero.Length];

@@ -32,9 +32,16 @@ internal abstract record RateLimitLevel(long At, RateLimitFigures Figures)
         }
 
         // It counts in another way from now on. What was taken and has not come back counts as taken now, which is never too little.
-        RateLimitLevel full = figures.Burst is { } burst ? new TokenBucket(burst * TokenBucket.Fraction, now, figures) : new SlidingWindow(now, figures, []);
+        RateLimitLevel full = figures.Burst is { } burst
+            ? new TokenBucket(burst * TokenBucket.Fraction, now, figures)
+            : new SlidingWindow(now, figures, []);
         RateLimitLevel? before = level?.Figures.IsCalendar == figures.IsCalendar ? level.Later(now, level.Figures) : level;
-        return before is null ? full : (before.Used == 0 ? full : full.After(Math.Min(before.Used, figures.Most))) with { SkippedMs = before.SkippedMs };
+        return before is null
+            ? full
+            : (before.Used == 0 ? full : full.After(Math.Min(before.Used, figures.Most))) with
+            {
+                SkippedMs = before.SkippedMs,
+            };
     }
 
     /// <summary>

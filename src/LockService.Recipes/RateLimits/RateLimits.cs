@@ -45,7 +45,12 @@ public sealed class RateLimits
 
     internal RateLimits(RecipeServices services, OpenFeeds<DocumentEvent> feeds)
     {
-        (_services, _documents, _feeds, _refilled) = (services, new(RateLimitKind.Instance, services), feeds, $"{services.Options.Root}/refilled");
+        (_services, _documents, _feeds, _refilled) = (
+            services,
+            new(RateLimitKind.Instance, services),
+            feeds,
+            $"{services.Options.Root}/refilled"
+        );
         services.Lanes.Budget.WhenShort(_documents.Path, _documents.RemoveOverAsync);
         services.Sweeps.Add("the limits", _documents.SweepAsync);
     }
@@ -61,16 +66,27 @@ public sealed class RateLimits
     {
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
-        return SeatedAsync(options.Wait, async refills =>
-        {
-            DocumentAnswer<TakeOutcome> taken = await _documents.ChangeAsync(
-                name, level => options.ApplyTo(level.Content, Now(options.Figures)), endsWrite: false, answer => answer, key, cancellation).ConfigureAwait(false);
-            TakeOutcome outcome = taken.IsEffective
-                ? (await WaitUntilDueAsync([(name, options)], [taken.Outcome], refills, key, cancellation).ConfigureAwait(false))[0]
-                : taken.Outcome;
-            return TakeResult.Of(name, outcome, isAllowed: taken.IsEffective || options.Cost == 0, Now(options.Figures));
-        },
-        cancellation);
+        return SeatedAsync(
+            options.Wait,
+            async refills =>
+            {
+                DocumentAnswer<TakeOutcome> taken = await _documents
+                    .ChangeAsync(
+                        name,
+                        level => options.ApplyTo(level.Content, Now(options.Figures)),
+                        endsWrite: false,
+                        answer => answer,
+                        key,
+                        cancellation
+                    )
+                    .ConfigureAwait(false);
+                TakeOutcome outcome = taken.IsEffective
+                    ? (await WaitUntilDueAsync([(name, options)], [taken.Outcome], refills, key, cancellation).ConfigureAwait(false))[0]
+                    : taken.Outcome;
+                return TakeResult.Of(name, outcome, isAllowed: taken.IsEffective || options.Cost == 0, Now(options.Figures));
+            },
+            cancellation
+        );
     }
 
     /// <summary>Takes from several limits, or from none of them.</summary>
@@ -80,7 +96,10 @@ public sealed class RateLimits
     /// <returns>In the same order. If one is refused, nothing was taken from any.</returns>
     /// <inheritdoc cref="TakeAsync" path="/exception"/>
     public Task<IReadOnlyList<TakeResult>> TakeAllAsync(
-        IReadOnlyList<(string Name, TakeOptions Options)> limits, KeyedRequest? key, CancellationToken cancellation)
+        IReadOnlyList<(string Name, TakeOptions Options)> limits,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         ArgumentNullException.ThrowIfNull(limits);
         ArgumentOutOfRangeException.ThrowIfZero(limits.Count);
@@ -90,21 +109,31 @@ public sealed class RateLimits
             options.ThrowIfInvalid();
         }
 
-        return SeatedAsync<IReadOnlyList<TakeResult>>(limits.Max(one => one.Options.Wait), async refills =>
-        {
-            (bool isEffective, TakeOutcome[] outcomes) = await _services.Keyed.RunAsync(
-                key,
-                (record, deadline) => TakeTogetherAsync(limits, record, deadline),
-                outcome => (true, JsonSerializer.Deserialize(outcome.Json.Span, TakeOutcomeJson.Default.TakeOutcomeArray)!)).ConfigureAwait(false);
-            if (isEffective)
+        return SeatedAsync<IReadOnlyList<TakeResult>>(
+            limits.Max(one => one.Options.Wait),
+            async refills =>
             {
-                outcomes = await WaitUntilDueAsync(limits, outcomes, refills, key, cancellation).ConfigureAwait(false);
-            }
+                (bool isEffective, TakeOutcome[] outcomes) = await _services
+                    .Keyed.RunAsync(
+                        key,
+                        (record, deadline) => TakeTogetherAsync(limits, record, deadline),
+                        outcome => (true, JsonSerializer.Deserialize(outcome.Json.Span, TakeOutcomeJson.Default.TakeOutcomeArray)!)
+                    )
+                    .ConfigureAwait(false);
+                if (isEffective)
+                {
+                    outcomes = await WaitUntilDueAsync(limits, outcomes, refills, key, cancellation).ConfigureAwait(false);
+                }
 
-            return [.. limits.Zip(outcomes, (one, outcome) =>
-                TakeResult.Of(one.Name, outcome, isEffective || one.Options.Allows(outcome), Now(one.Options.Figures)))];
-        },
-        cancellation);
+                return
+                [
+                    .. limits.Zip(outcomes, (one, outcome) =>
+                        TakeResult.Of(one.Name, outcome, isEffective || one.Options.Allows(outcome), Now(one.Options.Figures))
+                    ),
+                ];
+            },
+            cancellation
+        );
     }
 
     /// <summary>Forgets what was taken from a limit: it is full then, but for what others wait for.</summary>
@@ -148,46 +177,73 @@ public sealed class RateLimits
 
     private long Now(RateLimitFigures figures) => figures.IsCalendar ? _services.Time.WallMs : _services.Time.Now;
 
-    private async Task<bool> ReturnAsync(string name, Func<RateLimitLevel, RateLimitLevel?> change, KeyedRequest? key, CancellationToken cancellation)
+    private async Task<bool> ReturnAsync(
+        string name,
+        Func<RateLimitLevel, RateLimitLevel?> change,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         await _services.Time.KnownAsync(cancellation).ConfigureAwait(false);
-        return await _documents.ChangeAsync(
-            name,
-            level =>
-            {
-                RateLimitLevel? present = level.Content is { } taken ? taken.Later(Now(taken.Figures), taken.Figures) : null;
-                RateLimitLevel? after = present is null ? null : change(present);
-                return new(present is not null, after, default)
+        return await _documents
+            .ChangeAsync(
+                name,
+                level =>
                 {
-                    Besides = after is null || after.SkippedMs == present!.SkippedMs ? null
-                        : unit => unit.Create(_refilled, default, CreateMode.Persistent).Delete(_refilled, -1),
-                };
-            },
-            endsWrite: false,
-            answer => answer.IsEffective,
-            key?.Ending(),
-            cancellation).ConfigureAwait(false);
+                    RateLimitLevel? present = level.Content is { } taken ? taken.Later(Now(taken.Figures), taken.Figures) : null;
+                    RateLimitLevel? after = present is null ? null : change(present);
+                    return new(present is not null, after, default)
+                    {
+                        Besides =
+                            after is null || after.SkippedMs == present!.SkippedMs
+                                ? null
+                                : unit => unit.Create(_refilled, default, CreateMode.Persistent).Delete(_refilled, -1),
+                    };
+                },
+                endsWrite: false,
+                answer => answer.IsEffective,
+                key?.Ending(),
+                cancellation
+            )
+            .ConfigureAwait(false);
     }
 
     private async Task<(bool IsEffective, TakeOutcome[] Outcomes)> TakeTogetherAsync(
-        IReadOnlyList<(string Name, TakeOptions Options)> limits, OutcomeRecord? record, Deadline deadline)
+        IReadOnlyList<(string Name, TakeOptions Options)> limits,
+        OutcomeRecord? record,
+        Deadline deadline
+    )
     {
         DocumentParticipant<RateLimitLevel?, TakeOutcome>[] levels = [.. limits.Select(one => _documents.Borrow(one.Name))];
         TakeOutcome[] outcomes = [];
-        CommitResult? written = await new MultiDocumentTransaction(_services, levels).RunAsync(
-            () =>
-            {
-                bool isTaken = levels.Zip(limits).All(one => HasEnough(one.First, one.Second.Options));
-                // If one has not enough, nothing is taken from the others either, and they are only looked at.
-                outcomes = [.. levels.Zip(limits, (level, one) => level.Apply(present =>
-                    (isTaken || !HasEnough(level, one.Options) ? one.Options : one.Options with { Cost = 0 }).ApplyTo(present.Content, Now(one.Options.Figures))).Outcome)];
-                return isTaken && limits.Any(one => one.Options.Cost > 0);
+        CommitResult? written = await new MultiDocumentTransaction(_services, levels)
+            .RunAsync(
+                () =>
+                {
+                    bool isTaken = levels.Zip(limits).All(one => HasEnough(one.First, one.Second.Options));
+                    // If one has not enough, nothing is taken from the others either, and they are only looked at.
+                    outcomes =
+                    [
+                        .. levels.Zip(limits, (level, one) =>
+                            level
+                                .Apply(present =>
+                                    (isTaken || !HasEnough(level, one.Options) ? one.Options : one.Options with { Cost = 0 }).ApplyTo(
+                                        present.Content,
+                                        Now(one.Options.Figures)
+                                    )
+                                )
+                                .Outcome
+                        ),
+                    ];
+                    return isTaken && limits.Any(one => one.Options.Cost > 0);
 
-                bool HasEnough(DocumentParticipant<RateLimitLevel?, TakeOutcome> level, TakeOptions options) =>
-                    options.Allows(options.ApplyTo(level.Look().Content, Now(options.Figures)).Outcome);
-            },
-            unit => record?.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(outcomes, TakeOutcomeJson.Default.TakeOutcomeArray)),
-            deadline).ConfigureAwait(false);
+                    bool HasEnough(DocumentParticipant<RateLimitLevel?, TakeOutcome> level, TakeOptions options) =>
+                        options.Allows(options.ApplyTo(level.Look().Content, Now(options.Figures)).Outcome);
+                },
+                unit => record?.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(outcomes, TakeOutcomeJson.Default.TakeOutcomeArray)),
+                deadline
+            )
+            .ConfigureAwait(false);
         return (written is not null, outcomes);
     }
 
@@ -202,15 +258,21 @@ public sealed class RateLimits
             return await take(new Refills(null)).ConfigureAwait(false);
         }
 
-        using OpenFeeds<DocumentEvent>.Listener seat =
-            await _feeds.ListenAsync(_refilled, () => new DocumentFeed(_services, _refilled), cancellation).ConfigureAwait(false);
+        using OpenFeeds<DocumentEvent>.Listener seat = await _feeds
+            .ListenAsync(_refilled, () => new DocumentFeed(_services, _refilled), cancellation)
+            .ConfigureAwait(false);
         return await take(new Refills(seat.Feed.Log)).ConfigureAwait(false);
     }
 
     /// <summary>Waits until all that was taken has come. Where the time of this instance is behind that of another one, that may take a moment for everybody.</summary>
     /// <returns>The outcomes as they are then.</returns>
     private async Task<TakeOutcome[]> WaitUntilDueAsync(
-        IReadOnlyList<(string Name, TakeOptions Options)> taken, TakeOutcome[] outcomes, Refills refills, KeyedRequest? key, CancellationToken cancellation)
+        IReadOnlyList<(string Name, TakeOptions Options)> taken,
+        TakeOutcome[] outcomes,
+        Refills refills,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _services.Draining);
         // Between a request and its repetition nobody has listened for it.
@@ -218,7 +280,8 @@ public sealed class RateLimits
         while (taken.Zip(outcomes).Max(one => one.Second.DueAt - Now(one.First.Options.Figures)) is > 0 and var left)
         {
             long asked = _services.Time.Now;
-            bool hasChanged = isOld || await refills.HearAsync(TimeSpan.FromMilliseconds(left), _services.Clock, either.Token).ConfigureAwait(false);
+            bool hasChanged =
+                isOld || await refills.HearAsync(TimeSpan.FromMilliseconds(left), _services.Clock, either.Token).ConfigureAwait(false);
             if (hasChanged)
             {
                 isOld = false;
@@ -243,11 +306,15 @@ public sealed class RateLimits
     }
 
     private async Task<TakeOutcome[]> LookAgainAsync(
-        IReadOnlyList<(string Name, TakeOptions Options)> taken, TakeOutcome[] outcomes, CancellationToken cancellation)
+        IReadOnlyList<(string Name, TakeOptions Options)> taken,
+        TakeOutcome[] outcomes,
+        CancellationToken cancellation
+    )
     {
         try
         {
-            DocumentNode<RateLimitLevel?>[] levels = await Task.WhenAll(taken.Select(one => _documents.GetAsync(one.Name, cancellation))).ConfigureAwait(false);
+            DocumentNode<RateLimitLevel?>[] levels = await Task.WhenAll(taken.Select(one => _documents.GetAsync(one.Name, cancellation)))
+                .ConfigureAwait(false);
             return [.. outcomes.Zip(levels, taken).Select(one => one.First.In(one.Second.Content, Now(one.Third.Options.Figures)))];
         }
         catch (Exception e) when (e is StoreUnavailableException or OperationCanceledException)
@@ -257,8 +324,10 @@ public sealed class RateLimits
         }
     }
 
-    private Task UndoAsync(IReadOnlyList<(string Name, TakeOptions Options)> taken, TakeOutcome[] outcomes) => Task.WhenAll(
-        taken.Zip(outcomes, (one, outcome) => _documents.MakeUpAsync(one.Name, level => one.Options.Undo(level.Content, outcome))));
+    private Task UndoAsync(IReadOnlyList<(string Name, TakeOptions Options)> taken, TakeOutcome[] outcomes) =>
+        Task.WhenAll(
+            taken.Zip(outcomes, (one, outcome) => _documents.MakeUpAsync(one.Name, level => one.Options.Undo(level.Content, outcome)))
+        );
 
     private RateLimitState StateOf(string name, RateLimitLevel level)
     {
@@ -270,7 +339,8 @@ public sealed class RateLimits
             level.Figures.Most,
             now.Remaining,
             TimeSpan.FromMilliseconds(now.ResetMs),
-            level.Figures.Period);
+            level.Figures.Period
+        );
     }
 
     /// <summary>Tells a caller who waits that a limit was refilled since they took or looked last.</summary>
@@ -306,8 +376,14 @@ public sealed class RateLimits
 /// <param name="Reset">When the limit is full again if nobody takes from it.</param>
 public sealed record TakeResult(string Name, bool IsAllowed, long Remaining, TimeSpan RetryAfter, TimeSpan Reset)
 {
-    internal static TakeResult Of(string name, TakeOutcome outcome, bool isAllowed, long now) => new(
-        name, isAllowed, outcome.Remaining, TimeSpan.FromMilliseconds(isAllowed ? 0 : outcome.WaitMs), TimeSpan.FromMilliseconds(outcome.ResetMsFrom(now)));
+    internal static TakeResult Of(string name, TakeOutcome outcome, bool isAllowed, long now) =>
+        new(
+            name,
+            isAllowed,
+            outcome.Remaining,
+            TimeSpan.FromMilliseconds(isAllowed ? 0 : outcome.WaitMs),
+            TimeSpan.FromMilliseconds(outcome.ResetMsFrom(now))
+        );
 }
 
 /// <summary>A limit as the last request left it.</summary>
@@ -318,4 +394,12 @@ public sealed record TakeResult(string Name, bool IsAllowed, long Remaining, Tim
 /// <param name="Remaining">What can be taken at once.</param>
 /// <param name="Reset">When it is full again.</param>
 /// <param name="Period">The period of the calendar; null for none.</param>
-public sealed record RateLimitState(string Name, long Limit, TimeSpan Window, long Burst, long Remaining, TimeSpan Reset, CalendarPeriod? Period);
+public sealed record RateLimitState(
+    string Name,
+    long Limit,
+    TimeSpan Window,
+    long Burst,
+    long Remaining,
+    TimeSpan Reset,
+    CalendarPeriod? Period
+);

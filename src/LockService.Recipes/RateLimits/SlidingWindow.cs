@@ -38,7 +38,12 @@ internal sealed record SlidingWindow(long At, RateLimitFigures Figures, Immutabl
             over++;
         }
 
-        return this with { At = time, Figures = figures, Takings = over == 0 ? Takings : Takings[over..] };
+        return this with
+        {
+            At = time,
+            Figures = figures,
+            Takings = over == 0 ? Takings : Takings[over..],
+        };
     }
 
     internal override long WaitFor(long cost)
@@ -50,9 +55,10 @@ internal sealed record SlidingWindow(long At, RateLimitFigures Figures, Immutabl
     internal override RateLimitLevel After(long cost)
     {
         long at = Entry(At + WaitFor(cost));
-        ImmutableArray<Taking> takings = !Takings.IsEmpty && Takings[^1].At == at
-            ? Takings.SetItem(Takings.Length - 1, new Taking(at, Takings[^1].Cost + cost))
-            : Takings.Add(new Taking(at, cost));
+        ImmutableArray<Taking> takings =
+            !Takings.IsEmpty && Takings[^1].At == at
+                ? Takings.SetItem(Takings.Length - 1, new Taking(at, Takings[^1].Cost + cost))
+                : Takings.Add(new Taking(at, cost));
         return this with { Takings = takings.Length > MaxTakings ? Shortened(takings) : takings };
     }
 
@@ -88,15 +94,26 @@ internal sealed record SlidingWindow(long At, RateLimitFigures Figures, Immutabl
         }
 
         sooner = Math.Max(0, sooner);
-        return this with { Takings = [.. granted, .. waiting.ToArray().Select(one => one with { At = Entry(one.At - sooner) })], SkippedMs = SkippedMs + sooner };
+        return this with
+        {
+            Takings = [.. granted, .. waiting.ToArray().Select(one => one with { At = Entry(one.At - sooner) })],
+            SkippedMs = SkippedMs + sooner,
+        };
     }
 
     internal override RateLimitLevel? LeftBy(long cost, long due)
     {
         // If so many wait that it has become one with others, it counts all the same.
         int index = Takings.IndexOf(Takings.FirstOrDefault(one => one.At == due && one.Cost >= cost));
-        return index < 0 ? null
-            : this with { Takings = Takings[index].Cost == cost ? Takings.RemoveAt(index) : Takings.SetItem(index, new Taking(due, Takings[index].Cost - cost)) };
+        return index < 0
+            ? null
+            : this with
+            {
+                Takings =
+                    Takings[index].Cost == cost
+                        ? Takings.RemoveAt(index)
+                        : Takings.SetItem(index, new Taking(due, Takings[index].Cost - cost)),
+            };
     }
 
     /// <summary>With which time something is in the log that a caller has at some moment.</summary>

@@ -15,19 +15,24 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
     /// <summary>What is later than this was missed. Whatever ends a session or restarts an instance takes less.</summary>
     internal static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(10);
 
-    internal static DocumentKind<Schedule?, ScheduleProgress> Kind { get; } = new("schedules", Read, Write, StoredScheduleJson.Default.ScheduleProgress) { ReadAtOnce = 50 };
+    internal static DocumentKind<Schedule?, ScheduleProgress> Kind { get; } =
+        new("schedules", Read, Write, StoredScheduleJson.Default.ScheduleProgress) { ReadAtOnce = 50 };
 
     /// <summary>The next time of a schedule that was written at another one.</summary>
-    internal DateTimeOffset NextAt(long writtenAtMs) => Settings.Times.After(DateTimeOffset.FromUnixTimeMilliseconds(Progress.CountsFromMs ?? writtenAtMs));
+    internal DateTimeOffset NextAt(long writtenAtMs) =>
+        Settings.Times.After(DateTimeOffset.FromUnixTimeMilliseconds(Progress.CountsFromMs ?? writtenAtMs));
 
     /// <summary>The schedule with new settings. If its times stay the same, they go on: whoever sets it at each of their starts does not put it off.</summary>
-    internal static Schedule With(ScheduleSettings settings, string? account, DocumentNode<Schedule?> before) => new(
-        settings,
-        (before.Content?.Progress ?? new()) with
-        {
-            CountsFromMs = before.Content?.Settings.Times == settings.Times ? before.Content?.Progress.CountsFromMs ?? before.ModifiedAtMs : null,
-        },
-        account);
+    internal static Schedule With(ScheduleSettings settings, string? account, DocumentNode<Schedule?> before) =>
+        new(
+            settings,
+            (before.Content?.Progress ?? new()) with
+            {
+                CountsFromMs =
+                    before.Content?.Settings.Times == settings.Times ? before.Content?.Progress.CountsFromMs ?? before.ModifiedAtMs : null,
+            },
+            account
+        );
 
     /// <summary>The schedule after its next time, which has come.</summary>
     /// <param name="due">That time.</param>
@@ -40,16 +45,37 @@ internal sealed record Schedule(ScheduleSettings Settings, ScheduleProgress Prog
         long countsFrom = (isMissed ? Settings.Times.Passed(due, now) : due).ToUnixTimeMilliseconds();
         return isMissed && Settings.SkipsMissed
             ? (this with { Progress = Progress with { CountsFromMs = countsFrom } }, false)
-            : (this with { Progress = new() { CountsFromMs = countsFrom, LastAtMs = due.ToUnixTimeMilliseconds(), Message = message } }, true);
+            : (
+                this with
+                {
+                    Progress = new()
+                    {
+                        CountsFromMs = countsFrom,
+                        LastAtMs = due.ToUnixTimeMilliseconds(),
+                        Message = message,
+                    },
+                },
+                true
+            );
     }
 
-    internal ScheduleState ToState(string name, long writtenAtMs) => new(
-        name, Settings, NextAt(writtenAtMs), Progress.LastAtMs is { } last ? DateTimeOffset.FromUnixTimeMilliseconds(last) : null, Progress.LastMessageId);
+    internal ScheduleState ToState(string name, long writtenAtMs) =>
+        new(
+            name,
+            Settings,
+            NextAt(writtenAtMs),
+            Progress.LastAtMs is { } last ? DateTimeOffset.FromUnixTimeMilliseconds(last) : null,
+            Progress.LastMessageId
+        );
 
     private static Schedule? Read(ReadOnlyMemory<byte> data) =>
-        StoredJson.Parse(data, StoredScheduleJson.Default.Schedule) is { Settings: { Queue: not null, Message: not null, Times.HaveNext: true }, Progress: not null } schedule ? schedule : null;
+        StoredJson.Parse(data, StoredScheduleJson.Default.Schedule)
+            is { Settings: { Queue: not null, Message: not null, Times.HaveNext: true }, Progress: not null } schedule
+            ? schedule
+            : null;
 
-    private static ReadOnlyMemory<byte> Write(Schedule? schedule) => JsonSerializer.SerializeToUtf8Bytes(schedule!, StoredScheduleJson.Default.Schedule);
+    private static ReadOnlyMemory<byte> Write(Schedule? schedule) =>
+        JsonSerializer.SerializeToUtf8Bytes(schedule!, StoredScheduleJson.Default.Schedule);
 }
 
 /// <summary>How far a schedule has come. Times are those of ZooKeeper's leader, in milliseconds since 1970.</summary>
@@ -62,14 +88,21 @@ internal sealed record ScheduleProgress
     public long? LastAtMs { get; init; }
 
     /// <summary>The last message. It gets its id when its unit is made: queues come before schedules there.</summary>
-    public string? LastMessageId { get => Message?.Ids[0] ?? field; init; }
+    public string? LastMessageId
+    {
+        get => Message?.Ids[0] ?? field;
+        init;
+    }
 
     /// <summary>What enqueues the last message, in the same unit; null if that was earlier.</summary>
     [JsonIgnore]
     internal EnqueueCall? Message { get; init; }
 }
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault
+)]
 [JsonSerializable(typeof(Schedule))]
 [JsonSerializable(typeof(ScheduleProgress))]
 internal sealed partial class StoredScheduleJson : JsonSerializerContext;

@@ -13,4 +13,10 @@ public sealed record ScheduleSettings(string Queue, NewMessage Message, Schedule
 /// <param name="NextAt">The next time.</param>
 /// <param name="LastAt">The time for which it enqueued the last message; null if it has not enqueued any.</param>
 /// <param name="LastMessageId">That message; null if there is none.</param>
-public sealed record ScheduleState(string Name, ScheduleSettings Settings, DateTimeOffset NextAt, DateTimeOffset? LastAt, string? LastMessageId);
+public sealed record ScheduleState(
+    string Name,
+    ScheduleSettings Settings,
+    DateTimeOffset NextAt,
+    DateTimeOffset? LastAt,
+    string? LastMessageId
+);

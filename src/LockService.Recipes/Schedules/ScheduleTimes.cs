@@ -31,19 +31,29 @@ public sealed record ScheduleTimes
     }
 
     /// <summary>Whether this machine can tell the next one.</summary>
-    internal bool HaveNext => Interval is { } interval ? interval > TimeSpan.Zero : Cron is { } cron && TimeZone is { } zone && IsTimeZone(zone) && MistakeIn(cron) is null;
+    internal bool HaveNext =>
+        Interval is { } interval
+            ? interval > TimeSpan.Zero
+            : Cron is { } cron && TimeZone is { } zone && IsTimeZone(zone) && MistakeIn(cron) is null;
 
     /// <summary>The first time after another one. An hour that the clocks skip or repeat neither loses a time nor has it twice.</summary>
-    internal DateTimeOffset After(DateTimeOffset time) => Interval is { } interval
-        ? time + interval
-        : Parse(Cron!).GetNextOccurrence(time, TimeZoneInfo.FindSystemTimeZoneById(TimeZone!)) ?? DateTimeOffset.MaxValue;
+    internal DateTimeOffset After(DateTimeOffset time) =>
+        Interval is { } interval
+            ? time + interval
+            : Parse(Cron!).GetNextOccurrence(time, TimeZoneInfo.FindSystemTimeZoneById(TimeZone!)) ?? DateTimeOffset.MaxValue;
 
     /// <summary>From where to count on when all times up to now are dealt with. An interval keeps its step.</summary>
     /// <param name="due">One of its times.</param>
     /// <param name="now">Not before that.</param>
-    internal DateTimeOffset Passed(DateTimeOffset due, DateTimeOffset now) => Interval is { } interval ? now - new TimeSpan((now - due).Ticks % interval.Ticks) : now;
+    internal DateTimeOffset Passed(DateTimeOffset due, DateTimeOffset now) =>
+        Interval is { } interval ? now - new TimeSpan((now - due).Ticks % interval.Ticks) : now;
 
     /// <summary>Five fields, or six with seconds first.</summary>
     private static CronExpression Parse(string cron) =>
-        CronExpression.Parse(cron, cron.Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries).Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
+        CronExpression.Parse(
+            cron,
+            cron.Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries).Length == 6
+                ? CronFormat.IncludeSeconds
+                : CronFormat.Standard
+        );
 }

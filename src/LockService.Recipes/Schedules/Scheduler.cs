@@ -24,8 +24,13 @@ internal sealed class Scheduler(Schedules schedules, RecipeServices services) : 
 
     /// <summary>Begins.</summary>
     /// <param name="elected">Whether this instance is the elected one.</param>
-    internal void Start(Func<bool> elected) => _loop.RunAlways(s_retryPause, services.Clock, stop => FollowAllAsync(elected, stop), reason =>
-        BackgroundFailure.Tell(_logger, LogLevel.Information, "The schedules could not be listed", reason));
+    internal void Start(Func<bool> elected) =>
+        _loop.RunAlways(
+            s_retryPause,
+            services.Clock,
+            stop => FollowAllAsync(elected, stop),
+            reason => BackgroundFailure.Tell(_logger, LogLevel.Information, "The schedules could not be listed", reason)
+        );
 
     public async ValueTask DisposeAsync()
     {
@@ -57,7 +62,12 @@ internal sealed class Scheduler(Schedules schedules, RecipeServices services) : 
             var loop = new BackgroundLoop();
             _followed.Add(name, loop);
             string failure = $"The schedule '{name}' could not be followed, or its message not enqueued";
-            loop.RunAlways(s_retryPause, services.Clock, end => FollowAsync(name, elected, end), reason => BackgroundFailure.Tell(_logger, LogLevel.Information, failure, reason));
+            loop.RunAlways(
+                s_retryPause,
+                services.Clock,
+                end => FollowAsync(name, elected, end),
+                reason => BackgroundFailure.Tell(_logger, LogLevel.Information, failure, reason)
+            );
         }
 
         await watch.Changed.WaitAsync(stop).ConfigureAwait(false);
@@ -94,7 +104,10 @@ internal sealed class Scheduler(Schedules schedules, RecipeServices services) : 
             }
 
             // If it is due all the same, another instance was faster, which is about to be heard; or the queue is full.
-            TimeSpan pause = wait <= TimeSpan.Zero ? s_retryPause : wait < s_longestWait ? wait : s_longestWait;
+            TimeSpan pause =
+                wait <= TimeSpan.Zero ? s_retryPause
+                : wait < s_longestWait ? wait
+                : s_longestWait;
             await ((Task)watch.Changed).WaitAsync(pause, services.Clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stop.ThrowIfCancellationRequested();
         }

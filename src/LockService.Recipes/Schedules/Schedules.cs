@@ -32,7 +32,11 @@ public sealed class Schedules
     internal Schedules(RecipeServices services, Queues queues)
     {
         (_services, _queues, _documents) = (services, queues, new(Schedule.Kind, services));
-        _missed = services.Lanes.Metrics.Meter.CreateCounter<long>("lockservice.schedules.missed", "{gap}", "How often a schedule missed one time or several");
+        _missed = services.Lanes.Metrics.Meter.CreateCounter<long>(
+            "lockservice.schedules.missed",
+            "{gap}",
+            "How often a schedule missed one time or several"
+        );
         // Prometheus sees a first one only if there was a 0 before.
         _missed.Add(0);
         services.Sweeps.Add("the schedules", _documents.SweepAsync);
@@ -61,32 +65,39 @@ public sealed class Schedules
 
         // The change may be made by a round that another caller has begun.
         string? account = StoreAccount.Current;
-        return await _documents.ChangeAsync(
-            name,
-            before => Schedule.With(settings, account, before) is var schedule ? new(true, schedule, schedule.Progress) : default,
-            endsWrite: true,
-            answer => new Schedule(settings, answer.Outcome, Account: null).ToState(name, answer.WrittenAtMs),
-            key,
-            cancellation).ConfigureAwait(false);
+        return await _documents
+            .ChangeAsync(
+                name,
+                before => Schedule.With(settings, account, before) is var schedule ? new(true, schedule, schedule.Progress) : default,
+                endsWrite: true,
+                answer => new Schedule(settings, answer.Outcome, Account: null).ToState(name, answer.WrittenAtMs),
+                key,
+                cancellation
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Removes a schedule. What it has enqueued stays.</summary>
     /// <returns>False if there was none.</returns>
     /// <inheritdoc cref="Counters.IncrementAsync" path="/exception"/>
-    public Task<bool> RemoveAsync(string name, KeyedRequest? key, CancellationToken cancellation) => _documents.ChangeAsync(
-        name,
-        before => new(before.Content is not null, null, new()),
-        endsWrite: true,
-        answer => answer.IsEffective,
-        key?.Ending(),
-        cancellation);
+    public Task<bool> RemoveAsync(string name, KeyedRequest? key, CancellationToken cancellation) =>
+        _documents.ChangeAsync(
+            name,
+            before => new(before.Content is not null, null, new()),
+            endsWrite: true,
+            answer => answer.IsEffective,
+            key?.Ending(),
+            cancellation
+        );
 
     /// <summary>Reads a schedule. Linearizable.</summary>
     /// <returns>Null if it does not exist.</returns>
     /// <exception cref="StoreUnavailableException">It could not be read in time.</exception>
     /// <exception cref="WrongKindException">The node is no schedule.</exception>
     public async Task<ScheduleState?> GetAsync(string name, CancellationToken cancellation) =>
-        await _documents.GetAsync(name, cancellation).ConfigureAwait(false) is { Content: { } schedule } node ? schedule.ToState(name, node.ModifiedAtMs) : null;
+        await _documents.GetAsync(name, cancellation).ConfigureAwait(false) is { Content: { } schedule } node
+            ? schedule.ToState(name, node.ModifiedAtMs)
+            : null;
 
     /// <summary>Lists schedules by name, in ordinal order.</summary>
     /// <param name="prefix">What names must begin with; empty for all.</param>
@@ -97,7 +108,10 @@ public sealed class Schedules
     public async Task<Page<ScheduleState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellation)
     {
         (var items, string? next) = await _documents.ListAsync(new ListPage(prefix, after, limit), cancellation).ConfigureAwait(false);
-        return new Page<ScheduleState>([.. items.Select(item => item.Document.Content!.ToState(item.Name, item.Document.ModifiedAtMs))], next);
+        return new Page<ScheduleState>(
+            [.. items.Select(item => item.Document.Content!.ToState(item.Name, item.Document.ModifiedAtMs))],
+            next
+        );
     }
 
     /// <summary>Enqueues the message of a schedule whose time has come, unless another instance has done it.</summary>
@@ -114,10 +128,15 @@ public sealed class Schedules
         EnqueuePart queue = _queues.EnqueuePart(seen.Content.Settings.Queue);
         EnqueueCall message = queue.Want([seen.Content.Settings.Message]);
         (Schedule after, bool enqueues) = seen.Content.After(due, now, message);
-        CommitResult? written = await new MultiDocumentTransaction(_services, [document, queue]).RunAsync(
-            () => document.Apply(present => new(present.Zxid == seen.Zxid, after, after.Progress)).IsEffective && (!enqueues || queue.TryEnqueue(message)),
-            _ => { },
-            _services.Lanes.NewDeadline()).ConfigureAwait(false);
+        CommitResult? written = await new MultiDocumentTransaction(_services, [document, queue])
+            .RunAsync(
+                () =>
+                    document.Apply(present => new(present.Zxid == seen.Zxid, after, after.Progress)).IsEffective
+                    && (!enqueues || queue.TryEnqueue(message)),
+                _ => { },
+                _services.Lanes.NewDeadline()
+            )
+            .ConfigureAwait(false);
         _missed.Add(written is not null && now - due > Schedule.Tolerance ? 1 : 0);
         return written is not null;
     }

@@ -15,23 +15,35 @@ public sealed record SemaphoreState(
     IReadOnlyList<string>? Members,
     IReadOnlyList<PermitHolder> Holders,
     IReadOnlyList<PermitWaiter> Waiters,
-    int QueueLength)
+    int QueueLength
+)
 {
     /// <summary>The transaction that set the limit or the members; null if nobody did.</summary>
     public long? Version { get; init; }
 
-    internal static SemaphoreState Of(LockState state) => new(
-        state.Name,
-        state.Limit?.Permits ?? 0,
-        Math.Max(0, (state.Limit?.Permits ?? 0) - state.Held),
-        state.Limit?.Members,
-        [.. state.Holders.Select(one => new PermitHolder(
-            one.Owner, one.Permits, one.PoolMembers, one.FencingToken, one.AcquiredAt, one.Remaining ?? TimeSpan.Zero, one.Metadata))],
-        [.. state.Waiters.Select(one => new PermitWaiter(one.Position, one.Owner, one.Permits, one.Waiting))],
-        state.QueueLength)
-    {
-        Version = state.Limit is { IsSet: true } set ? set.SetBy : null,
-    };
+    internal static SemaphoreState Of(LockState state) =>
+        new(
+            state.Name,
+            state.Limit?.Permits ?? 0,
+            Math.Max(0, (state.Limit?.Permits ?? 0) - state.Held),
+            state.Limit?.Members,
+            [
+                .. state.Holders.Select(one => new PermitHolder(
+                    one.Owner,
+                    one.Permits,
+                    one.PoolMembers,
+                    one.FencingToken,
+                    one.AcquiredAt,
+                    one.Remaining ?? TimeSpan.Zero,
+                    one.Metadata
+                )),
+            ],
+            [.. state.Waiters.Select(one => new PermitWaiter(one.Position, one.Owner, one.Permits, one.Waiting))],
+            state.QueueLength
+        )
+        {
+            Version = state.Limit is { IsSet: true } set ? set.SetBy : null,
+        };
 }
 
 /// <summary>Who holds permits.</summary>
@@ -49,7 +61,8 @@ public sealed record PermitHolder(
     long FencingToken,
     DateTimeOffset AcquiredAt,
     TimeSpan Remaining,
-    IReadOnlyDictionary<string, string> Metadata);
+    IReadOnlyDictionary<string, string> Metadata
+);
 
 /// <summary>Who waits for permits.</summary>
 /// <param name="Position">Place in the queue, from 1.</param>
@@ -84,12 +97,13 @@ public sealed record SemaphoreEvent(LockEventType Type, string Name) : Coordinat
     /// <summary>The whole state; only for <see cref="LockEventType.Resync"/>.</summary>
     public SemaphoreState? State { get; init; }
 
-    internal static SemaphoreEvent Of(LockEvent next) => new(next.Type, next.Name)
-    {
-        Owner = next.Owner,
-        Permits = next.Permits,
-        Members = next.PoolMembers,
-        FencingToken = next.FencingToken,
-        Remaining = next.Remaining,
-    };
+    internal static SemaphoreEvent Of(LockEvent next) =>
+        new(next.Type, next.Name)
+        {
+            Owner = next.Owner,
+            Permits = next.Permits,
+            Members = next.PoolMembers,
+            FencingToken = next.FencingToken,
+            Remaining = next.Remaining,
+        };
 }

@@ -40,29 +40,48 @@ public sealed class Semaphores
     /// <returns>The semaphore after it, with these settings whatever others have set since; null if the condition did not hold and nothing was changed.</returns>
     /// <inheritdoc cref="Locks.RenewAsync" path="/exception"/>
     public async Task<SemaphoreState?> SetAsync(
-        string name, SemaphoreSettings settings, StateCondition condition, KeyedRequest? key, CancellationToken cancellation)
+        string name,
+        SemaphoreSettings settings,
+        StateCondition condition,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    )
     {
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(condition);
         settings.ThrowIfInvalid();
         LeaseResource resource = _leases.Resource(name);
-        (LeaseQueue Queue, long SetBy)? after = await _services.Keyed.RunAsync<(LeaseQueue, long)?>(
-            key,
-            async (record, deadline) =>
-            {
-                await _services.Shares.RequireRoomAsync(StoreAccount.Current, isNew: false).ConfigureAwait(false);
-                LeaseQueue? next = null;
-                DocumentAnswer<bool> written = await _services.ChangeOneAsync(
-                    resource,
-                    queue => next = Holds(condition, queue)
-                        ? queue.SetLimit(new PermitLimit(settings.Limit, settings.Members, IsSet: true)).Advance()
-                        : null,
-                    deadline,
-                    record,
-                    endsWrite: true).ConfigureAwait(false);
-                return next is null ? null : (next, written.Zxid);
-            },
-            async (outcome, _) => ((await _services.Of(LeaseKind.Semaphore).ReadAsync(name, CancellationToken.None).ConfigureAwait(false), outcome.Stat.CreatedZxid), true)).ConfigureAwait(false);
+        (LeaseQueue Queue, long SetBy)? after = await _services
+            .Keyed.RunAsync<(LeaseQueue, long)?>(
+                key,
+                async (record, deadline) =>
+                {
+                    await _services.Shares.RequireRoomAsync(StoreAccount.Current, isNew: false).ConfigureAwait(false);
+                    LeaseQueue? next = null;
+                    DocumentAnswer<bool> written = await _services
+                        .ChangeOneAsync(
+                            resource,
+                            queue =>
+                                next = Holds(condition, queue)
+                                    ? queue.SetLimit(new PermitLimit(settings.Limit, settings.Members, IsSet: true)).Advance()
+                                    : null,
+                            deadline,
+                            record,
+                            endsWrite: true
+                        )
+                        .ConfigureAwait(false);
+                    return next is null ? null : (next, written.Zxid);
+                },
+                async (outcome, _) =>
+                    (
+                        (
+                            await _services.Of(LeaseKind.Semaphore).ReadAsync(name, CancellationToken.None).ConfigureAwait(false),
+                            outcome.Stat.CreatedZxid
+                        ),
+                        true
+                    )
+            )
+            .ConfigureAwait(false);
         if (after is not var (queue, setBy))
         {
             return null;
@@ -71,10 +90,15 @@ public sealed class Semaphores
         try
         {
             // Somebody may have set something else since. The answer, also that to a repetition, has what this request has set.
-            LockState present = await new LeaseReader(_services).DescribeAsync(resource, queue, withWaiters: true, cancellation).ConfigureAwait(false);
+            LockState present = await new LeaseReader(_services)
+                .DescribeAsync(resource, queue, withWaiters: true, cancellation)
+                .ConfigureAwait(false);
             return SemaphoreState.Of(present) with
             {
-                Version = setBy, Limit = settings.Limit, Members = settings.Members, Available = Math.Max(0, settings.Limit - present.Held),
+                Version = setBy,
+                Limit = settings.Limit,
+                Members = settings.Members,
+                Available = Math.Max(0, settings.Limit - present.Held),
             };
         }
         catch (StoreUnavailableException e)
@@ -109,16 +133,20 @@ public sealed class Semaphores
             Limit = options.Limit,
         };
         asked.ThrowIfInvalid();
-        AcquireResult result = await (options.LeaseId is { } own
-            ? _leases.TakeAgainAsync(_leases.Find(name, own), options.Ttl, options.Key, cancellation)
-            : _leases.AcquireAsync(name, LockMode.Exclusive, asked, cancellation)).ConfigureAwait(false);
+        AcquireResult result = await (
+            options.LeaseId is { } own
+                ? _leases.TakeAgainAsync(_leases.Find(name, own), options.Ttl, options.Key, cancellation)
+                : _leases.AcquireAsync(name, LockMode.Exclusive, asked, cancellation)
+        ).ConfigureAwait(false);
         return result switch
         {
             AcquireResult.Granted(var grant) => new PermitResult.Granted(PermitGrant.Of(grant)),
             AcquireResult.Held held => new PermitResult.NoPermits(SemaphoreState.Of(held.States[0]), held.RetryAfter),
             AcquireResult.Misfit { Limit: null } => new PermitResult.NotFound(),
-            AcquireResult.Misfit { Limit: { } limit, HasWaited: var hasWaited } =>
-                new PermitResult.Misfit(limit, IsTooMany: !hasWaited && (options.Limit ?? limit) == limit),
+            AcquireResult.Misfit { Limit: { } limit, HasWaited: var hasWaited } => new PermitResult.Misfit(
+                limit,
+                IsTooMany: !hasWaited && (options.Limit ?? limit) == limit
+            ),
             _ => new PermitResult.Ended(),
         };
     }
@@ -131,15 +159,25 @@ public sealed class Semaphores
     /// <param name="cancellation">Gives up waiting for the answer.</param>
     /// <returns>The lease, or null if it has ended, was released, or never was.</returns>
     /// <inheritdoc cref="Locks.RenewAsync" path="/exception"/>
-    public async Task<PermitGrant?> RenewAsync(string name, string leaseId, TimeSpan? ttl, KeyedRequest? key, CancellationToken cancellation) =>
-        await _leases.RenewAsync(_leases.Find(name, leaseId), new RenewTerms(ttl, MayShorten: true), key, cancellation).ConfigureAwait(false) is { } grant
+    public async Task<PermitGrant?> RenewAsync(
+        string name,
+        string leaseId,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken cancellation
+    ) =>
+        await _leases
+            .RenewAsync(_leases.Find(name, leaseId), new RenewTerms(ttl, MayShorten: true), key, cancellation)
+            .ConfigureAwait(false)
+            is { } grant
             ? PermitGrant.Of(grant)
             : null;
 
     /// <summary>Gives permits back. Goes on after the caller has left.</summary>
     /// <returns>False if the lease had ended before, or never was.</returns>
     /// <inheritdoc cref="Locks.RenewAsync" path="/exception"/>
-    public Task<bool> ReleaseAsync(string name, string leaseId, KeyedRequest? key) => _leases.ReleaseAsync(_leases.Find(name, leaseId), key);
+    public Task<bool> ReleaseAsync(string name, string leaseId, KeyedRequest? key) =>
+        _leases.ReleaseAsync(_leases.Find(name, leaseId), key);
 
     /// <summary>Reads a semaphore. Reflects every change acknowledged before the call.</summary>
     /// <returns>Null if nobody has set it and nobody uses it.</returns>
@@ -156,7 +194,8 @@ public sealed class Semaphores
     public async Task<Page<SemaphoreState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellation)
     {
         Page<LockState> page = await new LeaseListing(_services, LeaseKind.Semaphore, withWaiters: true)
-            .ReadAsync(prefix, after, limit, cancellation).ConfigureAwait(false);
+            .ReadAsync(prefix, after, limit, cancellation)
+            .ConfigureAwait(false);
         return new Page<SemaphoreState>([.. page.Items.Select(SemaphoreState.Of)], page.Next);
     }
 
@@ -180,33 +219,40 @@ public sealed class Semaphores
             {
                 var result = RemoveResult.NotFound;
                 bool isUsed = false;
-                await _services.ChangeOneAsync(
-                    resource,
-                    queue =>
-                    {
-                        isUsed = queue.Holders.Length + queue.Waiters.Length > 0;
-                        result = !Holds(condition, queue)
-                                ? (queue.Limit is { IsSet: true } ? RemoveResult.ConditionFailed : RemoveResult.NotFound)
-                            : queue.IsVacant ? RemoveResult.NotFound
-                            : isUsed && force is null ? RemoveResult.InUse
-                            : RemoveResult.Removed;
-                        // Who holds permits keeps them until the next step; who waits is told that there is no semaphore any more.
-                        return result == RemoveResult.Removed ? queue.SetLimit(null) : null;
-                    },
-                    deadline,
-                    record,
-                    isProvisional: () => isUsed).ConfigureAwait(false);
+                await _services
+                    .ChangeOneAsync(
+                        resource,
+                        queue =>
+                        {
+                            isUsed = queue.Holders.Length + queue.Waiters.Length > 0;
+                            result =
+                                !Holds(condition, queue)
+                                    ? (queue.Limit is { IsSet: true } ? RemoveResult.ConditionFailed : RemoveResult.NotFound)
+                                : queue.IsVacant ? RemoveResult.NotFound
+                                : isUsed && force is null ? RemoveResult.InUse
+                                : RemoveResult.Removed;
+                            // Who holds permits keeps them until the next step; who waits is told that there is no semaphore any more.
+                            return result == RemoveResult.Removed ? queue.SetLimit(null) : null;
+                        },
+                        deadline,
+                        record,
+                        isProvisional: () => isUsed
+                    )
+                    .ConfigureAwait(false);
                 if (result == RemoveResult.Removed && isUsed && record is null or { IsDone: true })
                 {
                     // The record comes with the end of the leases.
                     record?.Reset();
-                    await new ForceRelease(_services, resource, force!, record).RunAsync(deadline)
-                        .AfterEffectAsync("The semaphore was removed, but its leases could not be ended.").ConfigureAwait(false);
+                    await new ForceRelease(_services, resource, force!, record)
+                        .RunAsync(deadline)
+                        .AfterEffectAsync("The semaphore was removed, but its leases could not be ended.")
+                        .ConfigureAwait(false);
                 }
 
                 return result;
             },
-            _ => RemoveResult.Removed);
+            _ => RemoveResult.Removed
+        );
     }
 
     /// <summary>Opens a stream of what happens to the semaphore; dispose it to stop.</summary>
@@ -220,15 +266,19 @@ public sealed class Semaphores
         LeaseResource resource = _leases.Resource(name);
         return new Subscription<SemaphoreEvent>(
             _services,
-            await _feeds.ListenAsync(
-                resource.Path, () => new LeaseFeed<SemaphoreEvent>(_services, resource, SemaphoreEvent.Of), cancellation).ConfigureAwait(false),
+            await _feeds
+                .ListenAsync(resource.Path, () => new LeaseFeed<SemaphoreEvent>(_services, resource, SemaphoreEvent.Of), cancellation)
+                .ConfigureAwait(false),
             async token => new SemaphoreEvent(LockEventType.Resync, name) { State = await ReadAsync(name, token).ConfigureAwait(false) },
-            lastEventId);
+            lastEventId
+        );
     }
 
     /// <summary>Whether a condition holds for what somebody has set. What its first user wanted is not set.</summary>
     private static bool Holds(StateCondition condition, LeaseQueue queue) =>
-        queue.Limit is { IsSet: true, SetBy: var version } ? condition.HoldsFor(true, version == 0 ? null : version) : condition.HoldsFor(false, null);
+        queue.Limit is { IsSet: true, SetBy: var version }
+            ? condition.HoldsFor(true, version == 0 ? null : version)
+            : condition.HoldsFor(false, null);
 
     /// <summary>One that nobody has set and nobody uses has a limit of 0.</summary>
     private async Task<SemaphoreState> ReadAsync(string name, CancellationToken cancellation) =>
@@ -283,9 +333,7 @@ public sealed record PermitOptions
 /// </summary>
 public abstract record PermitResult
 {
-    private PermitResult()
-    {
-    }
+    private PermitResult() { }
 
     /// <summary>The caller holds the permits.</summary>
     /// <param name="Grant">The lease.</param>
@@ -329,17 +377,20 @@ public sealed record PermitGrant(
     TimeSpan Ttl,
     TimeSpan Waited,
     DateTimeOffset AcquiredAt,
-    DateTimeOffset ExpiresAt)
+    DateTimeOffset ExpiresAt
+)
 {
-    internal static PermitGrant Of(LockGrant grant) => new(
-        grant.Name,
-        grant.Permits,
-        grant.PoolMembers,
-        grant.LeaseId,
-        grant.FencingToken,
-        grant.Owner,
-        grant.Ttl,
-        grant.Waited,
-        grant.AcquiredAt,
-        grant.ExpiresAt);
+    internal static PermitGrant Of(LockGrant grant) =>
+        new(
+            grant.Name,
+            grant.Permits,
+            grant.PoolMembers,
+            grant.LeaseId,
+            grant.FencingToken,
+            grant.Owner,
+            grant.Ttl,
+            grant.Waited,
+            grant.AcquiredAt,
+            grant.ExpiresAt
+        );
 }

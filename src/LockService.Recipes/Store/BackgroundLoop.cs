@@ -18,8 +18,12 @@ internal sealed class BackgroundLoop : IAsyncDisposable
         _loop = RunAsync(interval, interval, clock, work, failed);
 
     /// <summary>Repeats the work at once, and after a failure when a pause is over.</summary>
-    internal void RunAlways(TimeSpan pauseAfterFailure, TimeProvider clock, Func<CancellationToken, Task> work, Action<string>? failed = null) =>
-        _loop = RunAsync(TimeSpan.Zero, pauseAfterFailure, clock, work, failed);
+    internal void RunAlways(
+        TimeSpan pauseAfterFailure,
+        TimeProvider clock,
+        Func<CancellationToken, Task> work,
+        Action<string>? failed = null
+    ) => _loop = RunAsync(TimeSpan.Zero, pauseAfterFailure, clock, work, failed);
 
     /// <summary>Ends the loop, and waits until the work has ended.</summary>
     public async ValueTask DisposeAsync()
@@ -30,7 +34,12 @@ internal sealed class BackgroundLoop : IAsyncDisposable
     }
 
     private async Task RunAsync(
-        TimeSpan interval, TimeSpan pauseAfterFailure, TimeProvider clock, Func<CancellationToken, Task> work, Action<string>? failed)
+        TimeSpan interval,
+        TimeSpan pauseAfterFailure,
+        TimeProvider clock,
+        Func<CancellationToken, Task> work,
+        Action<string>? failed
+    )
     {
         TimeSpan pause = interval;
         while (!Stopping.IsCancellationRequested)

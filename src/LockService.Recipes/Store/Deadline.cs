@@ -13,6 +13,8 @@ internal readonly record struct Deadline(long Timestamp)
     internal TimeSpan Remaining(TimeProvider clock)
     {
         long now = clock.GetTimestamp();
-        return now < Timestamp ? TimeSpan.FromMilliseconds(Math.Ceiling(clock.GetElapsedTime(now, Timestamp).TotalMilliseconds)) : TimeSpan.Zero;
+        return now < Timestamp
+            ? TimeSpan.FromMilliseconds(Math.Ceiling(clock.GetElapsedTime(now, Timestamp).TotalMilliseconds))
+            : TimeSpan.Zero;
     }
 }

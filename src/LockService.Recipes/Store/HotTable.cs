@@ -42,7 +42,13 @@ internal sealed class HotTable
 
             if (weight > 0)
             {
-                set[least] = new Entry { Path = path, Hash = hash, Rank = set[least].Rank + weight, Usage = usage };
+                set[least] = new Entry
+                {
+                    Path = path,
+                    Hash = hash,
+                    Rank = set[least].Rank + weight,
+                    Usage = usage,
+                };
             }
         }
     }
@@ -91,10 +97,12 @@ internal readonly record struct HotUsage(long Grants, long Refusals, long Waits,
     public static HotUsage operator +(in HotUsage a, in HotUsage b) =>
         new(a.Grants + b.Grants, a.Refusals + b.Refusals, a.Waits + b.Waits, a.Waited + b.Waited, a.Held + b.Held);
 
-    internal static HotUsage Max(in HotUsage a, in HotUsage b) => new(
-        Math.Max(a.Grants, b.Grants),
-        Math.Max(a.Refusals, b.Refusals),
-        Math.Max(a.Waits, b.Waits),
-        a.Waited > b.Waited ? a.Waited : b.Waited,
-        a.Held > b.Held ? a.Held : b.Held);
+    internal static HotUsage Max(in HotUsage a, in HotUsage b) =>
+        new(
+            Math.Max(a.Grants, b.Grants),
+            Math.Max(a.Refusals, b.Refusals),
+            Math.Max(a.Waits, b.Waits),
+            a.Waited > b.Waited ? a.Waited : b.Waited,
+            a.Held > b.Held ? a.Held : b.Held
+        );
 }

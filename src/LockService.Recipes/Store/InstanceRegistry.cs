@@ -79,6 +79,8 @@ internal sealed class InstanceRegistry(RecipeServices services, Func<Cancellatio
             await sweep(stop).ConfigureAwait(false);
         }
 
-        await ((Task)watch.Changed).WaitAsync(services.Options.SweepInterval, services.Clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)watch.Changed)
+            .WaitAsync(services.Options.SweepInterval, services.Clock, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -34,20 +34,35 @@ internal sealed class ListPage
     /// with the last one that is needed.
     /// </summary>
     internal Task<Page<T>> ReadAsync<T>(
-        SharedReads reads, ZooKeeperClient client, string directory, Func<string[], IAsyncEnumerable<T>> find, Func<T, string> nameOf, CancellationToken cancellation) =>
-        ReadAsync(reads, client, [directory], find, nameOf, cancellation);
+        SharedReads reads,
+        ZooKeeperClient client,
+        string directory,
+        Func<string[], IAsyncEnumerable<T>> find,
+        Func<T, string> nameOf,
+        CancellationToken cancellation
+    ) => ReadAsync(reads, client, [directory], find, nameOf, cancellation);
 
     /// <summary>The same if the names are in several directories. One that is in more than one counts once.</summary>
     internal async Task<Page<T>> ReadAsync<T>(
-        SharedReads reads, ZooKeeperClient client, string[] directories, Func<string[], IAsyncEnumerable<T>> find, Func<T, string> nameOf, CancellationToken cancellation)
+        SharedReads reads,
+        ZooKeeperClient client,
+        string[] directories,
+        Func<string[], IAsyncEnumerable<T>> find,
+        Func<T, string> nameOf,
+        CancellationToken cancellation
+    )
     {
-        IReadOnlyList<string>[] listed = await Task.WhenAll(directories.Select(directory => reads.GetNamesAsync(client, directory, cancellation))).ConfigureAwait(false);
+        IReadOnlyList<string>[] listed = await Task.WhenAll(
+                directories.Select(directory => reads.GetNamesAsync(client, directory, cancellation))
+            )
+            .ConfigureAwait(false);
         string[] names = NamesOf(listed.SelectMany(some => some).Distinct());
         return Cut(await find(names).Take(ReadAtOnce).ToListAsync(cancellation).ConfigureAwait(false), nameOf);
     }
 
     /// <summary>Of the names of these nodes those that the page may have, and those behind them, in order.</summary>
-    internal string[] NamesOf(IEnumerable<string> nodes) => [.. nodes.Select(ResourceName.OfNode).Where(IsWanted).Order(StringComparer.Ordinal)];
+    internal string[] NamesOf(IEnumerable<string> nodes) =>
+        [.. nodes.Select(ResourceName.OfNode).Where(IsWanted).Order(StringComparer.Ordinal)];
 
     /// <summary>The page, made of at least <see cref="ReadAtOnce"/> items if there are as many.</summary>
     internal Page<T> Cut<T>(List<T> items, Func<T, string> nameOf) =>

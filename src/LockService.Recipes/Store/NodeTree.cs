@@ -8,7 +8,12 @@ internal static class NodeTree
     /// <summary>Creates a node, persistent by default, and, if they are missing, persistent ones above it. One that exists is left as it is.</summary>
     /// <returns>Whether it was missing.</returns>
     internal static async Task<bool> EnsureAsync(
-        ZooKeeperClient client, string path, ReadOnlyMemory<byte> data, CancellationToken cancellation, CreateMode mode = CreateMode.Persistent)
+        ZooKeeperClient client,
+        string path,
+        ReadOnlyMemory<byte> data,
+        CancellationToken cancellation,
+        CreateMode mode = CreateMode.Persistent
+    )
     {
         while (true)
         {

@@ -24,18 +24,20 @@ internal sealed class Presence(StoreCalls store, SharedReads reads, Coordination
 
     /// <summary>The place of this instance, and the session that it lasts as long as. Others need not be asked about it for a while.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>
-    internal Task<(ZooKeeperClient Client, string Name)> TakePlaceAsync(Deadline deadline) => store.ReadAsync(
-        async (client, token) =>
-        {
-            string name = await OwnAsync(client).WaitAsync(token).ConfigureAwait(false);
-            if (!IsFresh(_seen))
+    internal Task<(ZooKeeperClient Client, string Name)> TakePlaceAsync(Deadline deadline) =>
+        store.ReadAsync(
+            async (client, token) =>
             {
-                await LookAsync(client, token).ConfigureAwait(false);
-            }
+                string name = await OwnAsync(client).WaitAsync(token).ConfigureAwait(false);
+                if (!IsFresh(_seen))
+                {
+                    await LookAsync(client, token).ConfigureAwait(false);
+                }
 
-            return (client, name);
-        },
-        deadline);
+                return (client, name);
+            },
+            deadline
+        );
 
     /// <summary>The place of this instance.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper was away.</exception>

@@ -100,8 +100,9 @@ internal sealed partial class SessionKeeper : IAsyncDisposable
         {
             try
             {
-                StoreLayoutException? refusal =
-                    await StoreLayout.CheckAsync(await OpenedAsync(stop).ConfigureAwait(false), _options.Root, stop).ConfigureAwait(false);
+                StoreLayoutException? refusal = await StoreLayout
+                    .CheckAsync(await OpenedAsync(stop).ConfigureAwait(false), _options.Root, stop)
+                    .ConfigureAwait(false);
                 _isUsable = refusal is null;
                 return refusal;
             }

@@ -4,7 +4,8 @@ namespace LockService.Recipes.Store;
 internal abstract class SharedCall<TAnswer>() : TaskCompletionSource<TAnswer>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     /// <summary>Waits for the answer. A caller that leaves gets none, but what it asked for may happen all the same.</summary>
-    internal Task<TAnswer> AnswerAsync(CancellationToken cancellation) => cancellation.CanBeCanceled ? AnswerUntilAsync(cancellation) : Task;
+    internal Task<TAnswer> AnswerAsync(CancellationToken cancellation) =>
+        cancellation.CanBeCanceled ? AnswerUntilAsync(cancellation) : Task;
 
     private async Task<TAnswer> AnswerUntilAsync(CancellationToken cancellation)
     {

@@ -19,7 +19,8 @@ namespace LockService.Recipes.Store;
 /// 4. Before any caller has needed the time there is no such node, and nothing is written.
 /// <para>Between instances that are connected times differ by what a notification takes.</para>
 /// </remarks>
-internal sealed class SharedClock(SessionKeeper sessions, CoordinationOptions options, TimeProvider clock, ILogger<SharedClock> logger) : IAsyncDisposable
+internal sealed class SharedClock(SessionKeeper sessions, CoordinationOptions options, TimeProvider clock, ILogger<SharedClock> logger)
+    : IAsyncDisposable
 {
     /// <summary>From one writing to the next: half of <see cref="MostApart"/>, so that the time goes on where requests take a third of a second.</summary>
     private static readonly TimeSpan s_tick = TimeSpan.FromSeconds(0.75);
@@ -45,7 +46,8 @@ internal sealed class SharedClock(SessionKeeper sessions, CoordinationOptions op
     internal long Now => Volatile.Read(ref _reading) is { } reading ? Math.Min(LocalMs(), reading.Until) + reading.OffsetMs : 0;
 
     /// <summary>The wall clock of ZooKeeper's leader, milliseconds since 1970, for people to read. That of this machine until the first reading.</summary>
-    internal long WallMs => Volatile.Read(ref _reading) is { } reading ? LocalMs() + reading.WallOffsetMs : clock.GetUtcNow().ToUnixTimeMilliseconds();
+    internal long WallMs =>
+        Volatile.Read(ref _reading) is { } reading ? LocalMs() + reading.WallOffsetMs : clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Whether the time is known: it was read, and goes on.</summary>
     internal bool IsKnown => Volatile.Read(ref _reading) is { } reading && LocalMs() < reading.Until;
@@ -77,8 +79,12 @@ internal sealed class SharedClock(SessionKeeper sessions, CoordinationOptions op
 
     /// <summary>Follows the time from now on, and keeps it whenever this instance is elected.</summary>
     internal void Start(Func<bool> elected) =>
-        _loop.RunAlways(s_retryPause, clock, stop => FollowAsync(elected, stop), reason =>
-            BackgroundFailure.Tell(logger, LogLevel.Information, "The shared time could not be followed", reason));
+        _loop.RunAlways(
+            s_retryPause,
+            clock,
+            stop => FollowAsync(elected, stop),
+            reason => BackgroundFailure.Tell(logger, LogLevel.Information, "The shared time could not be followed", reason)
+        );
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 

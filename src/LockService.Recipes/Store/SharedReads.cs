@@ -32,26 +32,42 @@ internal sealed class SharedReads(int bodiesAtOnce = 20)
         (await ListAsync(client, [path], latest, cancellation).ConfigureAwait(false))[0];
 
     /// <summary>Lists several directories, each by itself: they are no snapshot together.</summary>
-    internal Task<DirectoryListing?[]> ListAsync(ZooKeeperClient client, IReadOnlyList<string> paths, bool latest, CancellationToken cancellation) =>
-        ReadAsync(LineOf(client), paths, latest, DirectoryListing.Parts, s_addListing, DirectoryListing.From, cancellation);
+    internal Task<DirectoryListing?[]> ListAsync(
+        ZooKeeperClient client,
+        IReadOnlyList<string> paths,
+        bool latest,
+        CancellationToken cancellation
+    ) => ReadAsync(LineOf(client), paths, latest, DirectoryListing.Parts, s_addListing, DirectoryListing.From, cancellation);
 
     /// <summary>The names of a node's children; none if there is no such node. Sees every change that was acknowledged before.</summary>
     /// <exception cref="RequestRefusedException">The server refused to read it.</exception>
     internal async Task<IReadOnlyList<string>> GetNamesAsync(ZooKeeperClient client, string path, CancellationToken cancellation) =>
-        (await ReadAsync(LineOf(client), [path], true, 1, s_addChildren, static (result, index) => result.Children(index), cancellation).ConfigureAwait(false))[0] ?? [];
+        (
+            await ReadAsync(LineOf(client), [path], true, 1, s_addChildren, static (result, index) => result.Children(index), cancellation)
+                .ConfigureAwait(false)
+        )[0]
+        ?? [];
 
     /// <summary>Reads the data of nodes; null for each that does not exist.</summary>
     /// <exception cref="RequestRefusedException">The server refused to read one of them.</exception>
-    internal Task<NodeData?[]> GetDataAsync(ZooKeeperClient client, IReadOnlyList<string> paths, bool latest, CancellationToken cancellation) =>
-        ReadAsync(LineOf(client), paths, latest, 1, s_addData, static (result, index) => result.Data(index), cancellation);
+    internal Task<NodeData?[]> GetDataAsync(
+        ZooKeeperClient client,
+        IReadOnlyList<string> paths,
+        bool latest,
+        CancellationToken cancellation
+    ) => ReadAsync(LineOf(client), paths, latest, 1, s_addData, static (result, index) => result.Data(index), cancellation);
 
     /// <summary>The same for data that may be large.</summary>
     /// <exception cref="RequestRefusedException">The server refused to read one of them.</exception>
     internal async Task<NodeData?[]> GetBodiesAsync(ZooKeeperClient client, IEnumerable<string> paths, CancellationToken cancellation)
     {
         Line line = _bodyLines.GetValue(client, of => new Line(of, bodiesAtOnce));
-        NodeData?[][] read = await Task.WhenAll(paths.Chunk(bodiesAtOnce).Select(
-            some => ReadAsync(line, some, false, 1, s_addData, static (result, index) => result.Data(index), cancellation))).ConfigureAwait(false);
+        NodeData?[][] read = await Task.WhenAll(
+                paths
+                    .Chunk(bodiesAtOnce)
+                    .Select(some => ReadAsync(line, some, false, 1, s_addData, static (result, index) => result.Data(index), cancellation))
+            )
+            .ConfigureAwait(false);
         return [.. read.SelectMany(some => some)];
     }
 
@@ -64,7 +80,8 @@ internal sealed class SharedReads(int bodiesAtOnce = 20)
         int partsEach,
         Action<ReadBatch, string> addTo,
         Func<ReadBatchResult, int, T> takeFrom,
-        CancellationToken cancellation)
+        CancellationToken cancellation
+    )
     {
         if (paths.Count == 0)
         {
@@ -121,7 +138,8 @@ internal sealed class SharedReads(int bodiesAtOnce = 20)
         protected override void Fail(Exception failure) => Round.ForEach(request => request.TrySetException(failure));
     }
 
-    private sealed class Request(IReadOnlyList<string> paths, int partsEach, bool latest, Action<ReadBatch, string> addTo) : SharedCall<ReadBatchResult>
+    private sealed class Request(IReadOnlyList<string> paths, int partsEach, bool latest, Action<ReadBatch, string> addTo)
+        : SharedCall<ReadBatchResult>
     {
         internal int Parts => partsEach * paths.Count;
 

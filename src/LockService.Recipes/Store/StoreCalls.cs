@@ -11,32 +11,36 @@ namespace LockService.Recipes.Store;
 internal sealed class StoreCalls(SessionKeeper sessions, CoordinationOptions options, TimeProvider clock)
 {
     private readonly ResiliencePipeline _retries = new ResiliencePipelineBuilder { TimeProvider = clock }
-        .AddRetry(new RetryStrategyOptions
-        {
-            // Bounded by the deadline, not by a count.
-            MaxRetryAttempts = int.MaxValue,
-            BackoffType = DelayBackoffType.Exponential,
-            UseJitter = true,
-            Randomizer = Chance.Share,
-            Delay = TimeSpan.FromMilliseconds(10),
-            MaxDelay = TimeSpan.FromMilliseconds(500),
-            ShouldHandle = new PredicateBuilder().Handle<ZooKeeperException>(MayPass),
-        })
+        .AddRetry(
+            new RetryStrategyOptions
+            {
+                // Bounded by the deadline, not by a count.
+                MaxRetryAttempts = int.MaxValue,
+                BackoffType = DelayBackoffType.Exponential,
+                UseJitter = true,
+                Randomizer = Chance.Share,
+                Delay = TimeSpan.FromMilliseconds(10),
+                MaxDelay = TimeSpan.FromMilliseconds(500),
+                ShouldHandle = new PredicateBuilder().Handle<ZooKeeperException>(MayPass),
+            }
+        )
         .Build();
 
     /// <summary>Whether the same call may succeed a moment later.</summary>
-    internal static bool MayPass(ZooKeeperException failure) => failure switch
-    {
-        RequestRefusedException refused => refused.Code is ErrorCode.ThrottledOp or ErrorCode.SessionMoved or ErrorCode.SessionExpired,
-        RequestTooLargeException => false,
-        _ => true,
-    };
+    internal static bool MayPass(ZooKeeperException failure) =>
+        failure switch
+        {
+            RequestRefusedException refused => refused.Code is ErrorCode.ThrottledOp or ErrorCode.SessionMoved or ErrorCode.SessionExpired,
+            RequestTooLargeException => false,
+            _ => true,
+        };
 
     /// <summary>The deadline of a call that starts now and waits for nothing but ZooKeeper.</summary>
     internal CancellationTokenSource NewDeadline() => new(options.StoreDeadline, clock);
 
     /// <summary>What a caller is told when the server refuses a call for a reason that is no answer to it.</summary>
-    internal static StoreUnavailableException Unavailable(RequestRefusedException refusal) => new($"ZooKeeper refuses the call: {refusal.Code}.", refusal);
+    internal static StoreUnavailableException Unavailable(RequestRefusedException refusal) =>
+        new($"ZooKeeper refuses the call: {refusal.Code}.", refusal);
 
     /// <summary>Reads a node so that every change acknowledged before is seen.</summary>
     internal static Task<NodeData?> GetLatestAsync(ZooKeeperClient client, string path, CancellationToken cancellation) =>
@@ -51,8 +55,12 @@ internal sealed class StoreCalls(SessionKeeper sessions, CoordinationOptions opt
     internal async Task<IReadOnlyList<string>> GetNamesAsync(string path, CancellationToken cancellation) =>
         // In a batch: ZooKeeper keeps answers to single requests for the next one that asks, however large they are.
         await ReadAsync(
-            async (client, token) => (await client.ReadAsync(new ReadBatch().GetChildren(path), token).ConfigureAwait(false)).Children(0), cancellation)
-            .ConfigureAwait(false) ?? [];
+                async (client, token) =>
+                    (await client.ReadAsync(new ReadBatch().GetChildren(path), token).ConfigureAwait(false)).Children(0),
+                cancellation
+            )
+            .ConfigureAwait(false)
+        ?? [];
 
     /// <summary>Reads, on the present session, as often as it takes.</summary>
     /// <exception cref="StoreUnavailableException">No answer within the deadline, or refused.</exception>
@@ -65,28 +73,34 @@ internal sealed class StoreCalls(SessionKeeper sessions, CoordinationOptions opt
         ReadAsync(read, deadline, CancellationToken.None);
 
     private async Task<T> ReadAsync<T>(
-        Func<ZooKeeperClient, CancellationToken, Task<T>> read, Deadline deadline, CancellationToken cancellation)
+        Func<ZooKeeperClient, CancellationToken, Task<T>> read,
+        Deadline deadline,
+        CancellationToken cancellation
+    )
     {
         using var limit = new CancellationTokenSource(deadline.Remaining(clock), clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         ZooKeeperException? last = null;
         try
         {
-            return await _retries.ExecuteAsync(
-                async token =>
-                {
-                    try
+            return await _retries
+                .ExecuteAsync(
+                    async token =>
                     {
-                        ZooKeeperClient client = await sessions.ConnectedAsync(token).ConfigureAwait(false);
-                        return await read(client, token).ConfigureAwait(false);
-                    }
-                    catch (ZooKeeperException e)
-                    {
-                        last = e;
-                        throw;
-                    }
-                },
-                either.Token).ConfigureAwait(false);
+                        try
+                        {
+                            ZooKeeperClient client = await sessions.ConnectedAsync(token).ConfigureAwait(false);
+                            return await read(client, token).ConfigureAwait(false);
+                        }
+                        catch (ZooKeeperException e)
+                        {
+                            last = e;
+                            throw;
+                        }
+                    },
+                    either.Token
+                )
+                .ConfigureAwait(false);
         }
         catch (RequestRefusedException e)
         {
@@ -99,7 +113,11 @@ internal sealed class StoreCalls(SessionKeeper sessions, CoordinationOptions opt
     }
 
     private static async Task<T> ReadBehindSyncAsync<T>(
-        ZooKeeperClient client, string path, Func<ZooKeeperClient, string, CancellationToken, Task<T>> read, CancellationToken cancellation)
+        ZooKeeperClient client,
+        string path,
+        Func<ZooKeeperClient, string, CancellationToken, Task<T>> read,
+        CancellationToken cancellation
+    )
     {
         Task sync = client.SyncAsync(path, cancellation);
         Task<T> reading = read(client, path, cancellation);

@@ -17,7 +17,8 @@ internal static class StoreLayout
     private const string Prefix = "layout ";
 
     /// <summary>The data of a root that is made.</summary>
-    internal static ReadOnlyMemory<byte> Mark { get; } = Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Prefix}{Number}"));
+    internal static ReadOnlyMemory<byte> Mark { get; } =
+        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Prefix}{Number}"));
 
     /// <summary>Makes the root if it is missing, and looks at its layout if it is not.</summary>
     /// <returns>Why this version cannot work there; null if it can.</returns>
@@ -36,7 +37,9 @@ internal static class StoreLayout
                     await MarkAsync(client, root, node.Stat.Version, cancellation).ConfigureAwait(false);
                     break;
                 default:
-                    return node.Data.Span.SequenceEqual(Mark.Span) ? null : new StoreLayoutException(root, Describe(node.Data.Span), $"{Prefix}{Number}");
+                    return node.Data.Span.SequenceEqual(Mark.Span)
+                        ? null
+                        : new StoreLayoutException(root, Describe(node.Data.Span), $"{Prefix}{Number}");
             }
         }
     }
@@ -58,7 +61,9 @@ internal static class StoreLayout
     {
         string text = Encoding.UTF8.GetString(data);
         return text.Length == 0 ? $"{Prefix}1"
-            : text.StartsWith(Prefix, StringComparison.Ordinal) && int.TryParse(text.AsSpan(Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out _) ? text
+            : text.StartsWith(Prefix, StringComparison.Ordinal)
+            && int.TryParse(text.AsSpan(Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out _)
+                ? text
             : "data of another program";
     }
 }

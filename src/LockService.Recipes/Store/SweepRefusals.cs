@@ -40,5 +40,6 @@ internal sealed class SweepRefusals
 
     /// <summary>Whether ZooKeeper was reached, and would refuse the same call again.</summary>
     internal static bool IsRefusal(Exception failure) =>
-        (failure is StoreUnavailableException ? failure.InnerException : failure) is RequestRefusedException refused && !StoreCalls.MayPass(refused);
+        (failure is StoreUnavailableException ? failure.InnerException : failure) is RequestRefusedException refused
+        && !StoreCalls.MayPass(refused);
 }

@@ -10,10 +10,10 @@ internal sealed partial class Sweeps(ILogger<Sweeps> logger)
 
     /// <summary>Adds a sweep, which the log is to call so. It is not called again before it has ended.</summary>
     internal void Add(string what, Func<CancellationToken, Task> sweep) => _all.Add((what, async cancellation =>
-    {
-        await sweep(cancellation).ConfigureAwait(false);
-        return null;
-    }));
+            {
+                await sweep(cancellation).ConfigureAwait(false);
+                return null;
+            }));
 
     /// <summary>The same for one that goes on without what it is refused, and tells that.</summary>
     internal void Add(string what, Func<CancellationToken, Task<SweepRefusals>> sweep) =>
@@ -29,7 +29,9 @@ internal sealed partial class Sweeps(ILogger<Sweeps> logger)
         {
             try
             {
-                await refusals.TryAsync(what, async () => refusals.Add(await sweep(cancellation).ConfigureAwait(false))).ConfigureAwait(false);
+                await refusals
+                    .TryAsync(what, async () => refusals.Add(await sweep(cancellation).ConfigureAwait(false)))
+                    .ConfigureAwait(false);
             }
             catch (Exception e) when (e is ZooKeeperException or CoordinationException)
             {
@@ -50,7 +52,11 @@ internal sealed partial class Sweeps(ILogger<Sweeps> logger)
 
     private static partial class Log
     {
-        [LoggerMessage(51, LogLevel.Warning, "The sweep was refused {Count} times, and went on without what is behind that. Let the service's user read and write there. The first: {Reason}")]
+        [LoggerMessage(
+            51,
+            LogLevel.Warning,
+            "The sweep was refused {Count} times, and went on without what is behind that. Let the service's user read and write there. The first: {Reason}"
+        )]
         internal static partial void Refused(ILogger logger, int count, string reason);
     }
 }

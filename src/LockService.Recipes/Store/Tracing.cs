@@ -66,7 +66,11 @@ internal static class Tracing
         }
 
         Activity? shared = s_source.StartActivity(
-            name, ActivityKind.Internal, recorded[0].Context, links: recorded.Select(caller => new ActivityLink(caller.Context)));
+            name,
+            ActivityKind.Internal,
+            recorded[0].Context,
+            links: recorded.Select(caller => new ActivityLink(caller.Context))
+        );
         if (shared is not null)
         {
             Array.ForEach(recorded, caller => caller.AddLink(new ActivityLink(shared.Context)));

@@ -43,7 +43,10 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
     {
         int others = countOthers();
         TimeSpan turn = clock.GetElapsedTime(_turnBegan);
-        bool isOver = _refusedAt is { } refused && clock.GetElapsedTime(refused) < s_while ? _writes >= Turn || turn * others >= s_turns : turn >= s_alone && turn >= 10 * _pause;
+        bool isOver =
+            _refusedAt is { } refused && clock.GetElapsedTime(refused) < s_while
+                ? _writes >= Turn || turn * others >= s_turns
+                : turn >= s_alone && turn >= 10 * _pause;
         TimeSpan left = _pause - clock.GetElapsedTime(_lastWrite);
         if (isOver && left > TimeSpan.Zero && others > 0)
         {
@@ -58,7 +61,8 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
     }
 
     /// <summary>The pause that an instance asks for whose last write took so long. Only it knows how far it is from ZooKeeper.</summary>
-    internal static TimeSpan PauseFor(TimeSpan write) => TimeSpan.FromTicks(Math.Clamp(write.Ticks * AskedWrites, s_askedPause.Ticks, s_longestPause.Ticks));
+    internal static TimeSpan PauseFor(TimeSpan write) =>
+        TimeSpan.FromTicks(Math.Clamp(write.Ticks * AskedWrites, s_askedPause.Ticks, s_longestPause.Ticks));
 
     /// <summary>An instance asks for a pause; or for none, since it has had its turn. May be called by any thread.</summary>
     internal void Hear(TimeSpan pause)
@@ -66,7 +70,10 @@ internal sealed class TurnTaking(Func<int> countOthers, TimeProvider clock)
         if (pause > TimeSpan.Zero)
         {
             // A pause that has begun goes on.
-            Volatile.Write(ref _asked, new(clock.GetTimestamp(), pause, Volatile.Read(ref _asked)?.Over ?? new(TaskCreationOptions.RunContinuationsAsynchronously)));
+            Volatile.Write(
+                ref _asked,
+                new(clock.GetTimestamp(), pause, Volatile.Read(ref _asked)?.Over ?? new(TaskCreationOptions.RunContinuationsAsynchronously))
+            );
         }
         else
         {

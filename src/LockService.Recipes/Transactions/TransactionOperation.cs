@@ -5,9 +5,7 @@ namespace LockService.Recipes;
 /// <summary>Something that must hold for a transaction to do what it is to do then.</summary>
 public abstract record TransactionCondition
 {
-    private TransactionCondition()
-    {
-    }
+    private TransactionCondition() { }
 
     /// <summary>The lease is still held.</summary>
     /// <param name="LeaseId">The lease; not one on a message.</param>
@@ -33,9 +31,7 @@ public abstract record TransactionCondition
 /// <summary>One of the things that a transaction does. Each means what it means alone.</summary>
 public abstract record TransactionOperation
 {
-    private TransactionOperation()
-    {
-    }
+    private TransactionOperation() { }
 
     /// <summary>About how many bytes it writes.</summary>
     internal virtual long Bytes => 0;
@@ -90,9 +86,7 @@ public enum ReadKind
 /// <summary>The answer to a transaction: <see cref="Done"/> or <see cref="Refused"/>.</summary>
 public abstract record TransactionAnswer
 {
-    private TransactionAnswer()
-    {
-    }
+    private TransactionAnswer() { }
 
     /// <summary>All operations were done.</summary>
     /// <param name="Succeeded">Whether the conditions held.</param>
@@ -173,17 +167,21 @@ public sealed record OperationResult
     internal OperationResult Settled() => Ids is null ? this : this with { MessageIds = Ids(), Ids = null };
 
     /// <summary>The same with the transaction's number and time, wherever the transaction made the state.</summary>
-    internal OperationResult At(long zxid, long atMs) => this with
-    {
-        Version = Version == 0 ? zxid : Version,
-        ModifiedAt = Version == 0 ? DateTimeOffset.FromUnixTimeMilliseconds(atMs) : ModifiedAt,
-        Config = Config is { Tag: 0 } ? Config with { Tag = zxid } : Config,
-    };
+    internal OperationResult At(long zxid, long atMs) =>
+        this with
+        {
+            Version = Version == 0 ? zxid : Version,
+            ModifiedAt = Version == 0 ? DateTimeOffset.FromUnixTimeMilliseconds(atMs) : ModifiedAt,
+            Config = Config is { Tag: 0 } ? Config with { Tag = zxid } : Config,
+        };
 }
 
 /// <summary>What is recorded of a transaction under a key.</summary>
 internal sealed record StoredTransaction(bool Succeeded, IReadOnlyList<OperationResult> Results);
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault
+)]
 [JsonSerializable(typeof(StoredTransaction))]
 internal sealed partial class StoredTransactionJson : JsonSerializerContext;

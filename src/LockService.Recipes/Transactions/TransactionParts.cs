@@ -19,8 +19,14 @@ internal sealed class TransactionParts
     private readonly Dictionary<TransactionOperation.Enqueue, EnqueueCall> _enqueues = new(ReferenceEqualityComparer.Instance);
 
     internal TransactionParts(
-        LeaseServices services, Counters counters, Fences fences, Configuration configuration, Queues queues, IReadOnlyList<TransactionOperation> operations,
-        IReadOnlyDictionary<string, IReadOnlyList<LockMember>> locks)
+        LeaseServices services,
+        Counters counters,
+        Fences fences,
+        Configuration configuration,
+        Queues queues,
+        IReadOnlyList<TransactionOperation> operations,
+        IReadOnlyDictionary<string, IReadOnlyList<LockMember>> locks
+    )
     {
         (_services, _counters, _fences, _configuration, _queues, _locks) = (services, counters, fences, configuration, queues, locks);
         // Releases first: they have more to prepare than whatever else is about the same lease.
@@ -51,14 +57,18 @@ internal sealed class TransactionParts
         }
     }
 
-    internal bool Holds(TransactionCondition condition) => condition switch
-    {
-        TransactionCondition.Lease(var leaseId) => Holder(leaseId)?.IsHeld() == true,
-        TransactionCondition.Counter counter => Counter(counter.Name).Look().Content is { } value && value >= counter.AtLeast && value <= counter.AtMost,
-        TransactionCondition.Config config => Config(config.Key).Look() is var key && (config.Tag is null ? key.Content is null : key.Content is not null && key.Zxid == config.Tag),
-        TransactionCondition.Election election => Election(election.Name).IsTerm(election.Term),
-        _ => throw new InvalidOperationException($"Unknown condition {condition.GetType()}."),
-    };
+    internal bool Holds(TransactionCondition condition) =>
+        condition switch
+        {
+            TransactionCondition.Lease(var leaseId) => Holder(leaseId)?.IsHeld() == true,
+            TransactionCondition.Counter counter => Counter(counter.Name).Look().Content is { } value
+                && value >= counter.AtLeast
+                && value <= counter.AtMost,
+            TransactionCondition.Config config => Config(config.Key).Look() is var key
+                && (config.Tag is null ? key.Content is null : key.Content is not null && key.Zxid == config.Tag),
+            TransactionCondition.Election election => Election(election.Name).IsTerm(election.Term),
+            _ => throw new InvalidOperationException($"Unknown condition {condition.GetType()}."),
+        };
 
     internal OperationResult Apply(TransactionOperation operation)
     {
@@ -66,16 +76,29 @@ internal sealed class TransactionParts
         {
             case TransactionOperation.Increment increment:
                 Applied<long?, CounterOutcome> sum = Counter(increment.Name).Apply(increment.Options.ApplyTo);
-                return new OperationResult { Refusal = sum.IsEffective ? default : OperationRefusal.OutOfRange, Value = sum.Outcome.Value, Previous = sum.Outcome.Previous };
+                return new OperationResult
+                {
+                    Refusal = sum.IsEffective ? default : OperationRefusal.OutOfRange,
+                    Value = sum.Outcome.Value,
+                    Previous = sum.Outcome.Previous,
+                };
             case TransactionOperation.SetCounter set:
                 Counter(set.Name).Apply(_ => new(true, set.Value, default));
                 return new OperationResult { Value = set.Value };
             case TransactionOperation.Pass pass:
                 Applied<long?, CounterOutcome> highest = Fence(pass.Resource).Apply(fence => Fences.Pass(fence, pass.FencingToken));
-                return new OperationResult { Refusal = highest.IsEffective ? default : OperationRefusal.StaleToken, Value = highest.Outcome.Value };
+                return new OperationResult
+                {
+                    Refusal = highest.IsEffective ? default : OperationRefusal.StaleToken,
+                    Value = highest.Outcome.Value,
+                };
             case TransactionOperation.Enqueue enqueue:
                 EnqueueCall call = _enqueues[enqueue];
-                return new OperationResult { Refusal = Enqueues(enqueue.Queue).TryEnqueue(call) ? default : OperationRefusal.QueueFull, Ids = () => call.Ids };
+                return new OperationResult
+                {
+                    Refusal = Enqueues(enqueue.Queue).TryEnqueue(call) ? default : OperationRefusal.QueueFull,
+                    Ids = () => call.Ids,
+                };
             case TransactionOperation.Ack ack:
                 return new OperationResult { Refusal = TryAck(ack) ? default : OperationRefusal.LeaseLost };
             case TransactionOperation.Release(var leaseId):
@@ -144,13 +167,23 @@ internal sealed class TransactionParts
         if (kind == ReadKind.Counter)
         {
             DocumentNode<long?> counter = Counter(name).Look();
-            return new OperationResult { Value = counter.Content, Version = counter.Zxid ?? 0, ModifiedAt = DateTimeOffset.FromUnixTimeMilliseconds(counter.ModifiedAtMs) };
+            return new OperationResult
+            {
+                Value = counter.Content,
+                Version = counter.Zxid ?? 0,
+                ModifiedAt = DateTimeOffset.FromUnixTimeMilliseconds(counter.ModifiedAtMs),
+            };
         }
 
         ConfigPart config = Config(name);
         DocumentNode<ConfigKey?> key = config.Look();
         return key.Content is { } content
-            ? new OperationResult { Config = Configuration.StateOf(name, content.Newest, key.Zxid ?? 0), Body = config.NewestBody, IsOutdated = config.NewestBody is null && content.Newest.PiecesBytes is null }
+            ? new OperationResult
+            {
+                Config = Configuration.StateOf(name, content.Newest, key.Zxid ?? 0),
+                Body = config.NewestBody,
+                IsOutdated = config.NewestBody is null && content.Newest.PiecesBytes is null,
+            }
             : new OperationResult();
     }
 
@@ -171,7 +204,10 @@ internal sealed class TransactionParts
                 _enqueues[enqueue] = Enqueues(enqueue.Queue).Want(enqueue.Messages);
                 break;
             case TransactionOperation.Ack ack:
-                Acks(ack.Queue, [.. all.OfType<TransactionOperation.Ack>().Where(other => other.Queue == ack.Queue).SelectMany(other => other.LeaseIds)]);
+                Acks(
+                    ack.Queue,
+                    [.. all.OfType<TransactionOperation.Ack>().Where(other => other.Queue == ack.Queue).SelectMany(other => other.LeaseIds)]
+                );
                 break;
             case TransactionOperation.Release(var leaseId):
                 Holder(leaseId, isReleased: true);
@@ -207,19 +243,27 @@ internal sealed class TransactionParts
 
     private AckPart Acks(string queue, IReadOnlyList<string> leaseIds) => PartOf($"ack {queue}", () => _queues.AckPart(queue, leaseIds));
 
-    private TermPart Election(string name) => PartOf($"election {name}", () => new TermPart(_services, _services.Of(LeaseKind.Election)[name]));
+    private TermPart Election(string name) =>
+        PartOf($"election {name}", () => new TermPart(_services, _services.Of(LeaseKind.Election)[name]));
 
     private LockPart Lock(string name) => PartOf($"lock {name}", () => new LockPart(_services, _services.Of(LeaseKind.Lock)[name]));
 
     /// <summary>Null if the text cannot be a lease id. A lease that some operation releases is asked for with that first.</summary>
-    private LeasePart? Holder(string leaseId, bool isReleased = false) => Lease.Parse(_services.Options.Root, leaseId) is { } lease
-        ? PartOf($"lease {lease.Path}", () => new LeasePart(_services, lease, isReleased ? QueuesOf(lease) : []))
-        : null;
+    private LeasePart? Holder(string leaseId, bool isReleased = false) =>
+        Lease.Parse(_services.Options.Root, leaseId) is { } lease
+            ? PartOf($"lease {lease.Path}", () => new LeasePart(_services, lease, isReleased ? QueuesOf(lease) : []))
+            : null;
 
     /// <summary>The queues of all that a lease is on.</summary>
-    private DocumentParticipant<LeaseQueue?, bool>[] QueuesOf(Lease lease) => lease.Resource.Kind == LeaseKind.Group ? []
-        : [.. (_locks.GetValueOrDefault(lease.Id)?.Select(one => one.Name) ?? [lease.Resource.Name])
-            .Select(name => PartOf($"queue {lease.Resource.Kind.Folder} {name}", () => _services.Of(lease.Resource.Kind).Queues.Borrow(name)))];
+    private DocumentParticipant<LeaseQueue?, bool>[] QueuesOf(Lease lease) =>
+        lease.Resource.Kind == LeaseKind.Group
+            ? []
+            :
+            [
+                .. (_locks.GetValueOrDefault(lease.Id)?.Select(one => one.Name) ?? [lease.Resource.Name]).Select(name =>
+                    PartOf($"queue {lease.Resource.Kind.Folder} {name}", () => _services.Of(lease.Resource.Kind).Queues.Borrow(name))
+                ),
+            ];
 
     private T PartOf<T>(string resource, Func<T> make)
         where T : TransactionParticipant

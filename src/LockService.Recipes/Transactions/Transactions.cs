@@ -56,7 +56,8 @@ public sealed class Transactions
         IReadOnlyList<TransactionOperation> then,
         IReadOnlyList<TransactionOperation> otherwise,
         KeyedRequest? key,
-        CancellationToken cancellation)
+        CancellationToken cancellation
+    )
     {
         ArgumentNullException.ThrowIfNull(conditions);
         ArgumentNullException.ThrowIfNull(then);
@@ -78,15 +79,26 @@ public sealed class Transactions
             throw new ArgumentException("Locks can be read only by a transaction of nothing but reads.", nameof(then));
         }
 
-        return await _services.Keyed.RunAsync<TransactionAnswer>(
-            key,
-            (record, deadline) => _configuration.Pieces.RunAsync(
-                all.OfType<TransactionOperation.PutConfig>().Select(put => put.Value), deadline, until => RunAsync(conditions, then, otherwise, record, until)),
-            outcome =>
-            {
-                StoredTransaction stored = JsonSerializer.Deserialize(outcome.Json.Span, StoredTransactionJson.Default.StoredTransaction)!;
-                return new TransactionAnswer.Done(stored.Succeeded, [.. stored.Results.Select(one => one.At(outcome.Stat.CreatedZxid, outcome.Stat.CreatedAt))]);
-            }).ConfigureAwait(false);
+        return await _services
+            .Keyed.RunAsync<TransactionAnswer>(
+                key,
+                (record, deadline) =>
+                    _configuration.Pieces.RunAsync(all.OfType<TransactionOperation.PutConfig>().Select(put => put.Value), deadline, until =>
+                        RunAsync(conditions, then, otherwise, record, until)
+                    ),
+                outcome =>
+                {
+                    StoredTransaction stored = JsonSerializer.Deserialize(
+                        outcome.Json.Span,
+                        StoredTransactionJson.Default.StoredTransaction
+                    )!;
+                    return new TransactionAnswer.Done(
+                        stored.Succeeded,
+                        [.. stored.Results.Select(one => one.At(outcome.Stat.CreatedZxid, outcome.Stat.CreatedAt))]
+                    );
+                }
+            )
+            .ConfigureAwait(false);
     }
 
     private async Task<TransactionAnswer> RunAsync(
@@ -94,11 +106,19 @@ public sealed class Transactions
         IReadOnlyList<TransactionOperation> then,
         IReadOnlyList<TransactionOperation> otherwise,
         OutcomeRecord? record,
-        Deadline deadline)
+        Deadline deadline
+    )
     {
         TransactionOperation[] operations = [.. then, .. otherwise];
         var parts = new TransactionParts(
-            _services, _counters, _fences, _configuration, _queues, operations, await FindLocksAsync(operations.OfType<TransactionOperation.Release>(), deadline).ConfigureAwait(false));
+            _services,
+            _counters,
+            _fences,
+            _configuration,
+            _queues,
+            operations,
+            await FindLocksAsync(operations.OfType<TransactionOperation.Release>(), deadline).ConfigureAwait(false)
+        );
         foreach (TransactionCondition condition in conditions)
         {
             parts.Prepare(condition);
@@ -108,51 +128,69 @@ public sealed class Transactions
         TransactionAnswer? refusal = null;
         IReadOnlyList<OperationResult> results = [];
         CommitResult? written = await ChangeAsync(
-            parts.All,
-            () =>
-            {
-                succeeded = conditions.Aggregate(true, (holds, condition) => parts.Holds(condition) && holds);
-                var done = new List<OperationResult>();
-                refusal = null;
-                long bytes = 0;
-                foreach (TransactionOperation operation in succeeded ? then : otherwise)
+                parts.All,
+                () =>
                 {
-                    OperationResult result = parts.Apply(operation);
-                    bytes += operation.Bytes + ((result.Body?.Length ?? 0) * 4L / 3);
-                    if (record is not null && bytes > MaxBytes)
+                    succeeded = conditions.Aggregate(true, (holds, condition) => parts.Holds(condition) && holds);
+                    var done = new List<OperationResult>();
+                    refusal = null;
+                    long bytes = 0;
+                    foreach (TransactionOperation operation in succeeded ? then : otherwise)
                     {
-                        result = new OperationResult { Refusal = OperationRefusal.TooLarge };
+                        OperationResult result = parts.Apply(operation);
+                        bytes += operation.Bytes + ((result.Body?.Length ?? 0) * 4L / 3);
+                        if (record is not null && bytes > MaxBytes)
+                        {
+                            result = new OperationResult { Refusal = OperationRefusal.TooLarge };
+                        }
+
+                        if (result.Refusal != OperationRefusal.None)
+                        {
+                            refusal = new TransactionAnswer.Refused(done.Count, operation, result);
+                            return false;
+                        }
+
+                        done.Add(result);
                     }
 
-                    if (result.Refusal != OperationRefusal.None)
-                    {
-                        refusal = new TransactionAnswer.Refused(done.Count, operation, result);
-                        return false;
-                    }
-
-                    done.Add(result);
-                }
-
-                results = done;
-                // What only looks, or does nothing, needs no transaction.
-                return parts.All.Any(part => part.IsUsed);
-            },
-            unit => record?.AddTo(unit, JsonSerializer.SerializeToUtf8Bytes(
-                new StoredTransaction(succeeded, [.. results.Select(one => one.Settled())]), StoredTransactionJson.Default.StoredTransaction)),
-            deadline).ConfigureAwait(false);
-        return refusal ?? new TransactionAnswer.Done(succeeded, [.. results.Select(one => one.Settled().At(written?.Zxid ?? 0, written?.CommittedAtMs ?? 0))]);
+                    results = done;
+                    // What only looks, or does nothing, needs no transaction.
+                    return parts.All.Any(part => part.IsUsed);
+                },
+                unit =>
+                    record?.AddTo(
+                        unit,
+                        JsonSerializer.SerializeToUtf8Bytes(
+                            new StoredTransaction(succeeded, [.. results.Select(one => one.Settled())]),
+                            StoredTransactionJson.Default.StoredTransaction
+                        )
+                    ),
+                deadline
+            )
+            .ConfigureAwait(false);
+        return refusal
+            ?? new TransactionAnswer.Done(
+                succeeded,
+                [.. results.Select(one => one.Settled().At(written?.Zxid ?? 0, written?.CommittedAtMs ?? 0))]
+            );
     }
 
     /// <summary>
     /// Carries out a <see cref="MultiDocumentTransaction"/>. While other instances are faster, it leaves its places now and then: who stands behind it there has a simpler
     /// change to make, and succeeds where it does not.
     /// </summary>
-    private async Task<CommitResult?> ChangeAsync(IReadOnlyCollection<TransactionParticipant> parts, Func<bool> decide, Action<AtomicWrite> addOthers, Deadline deadline)
+    private async Task<CommitResult?> ChangeAsync(
+        IReadOnlyCollection<TransactionParticipant> parts,
+        Func<bool> decide,
+        Action<AtomicWrite> addOthers,
+        Deadline deadline
+    )
     {
         while (true)
         {
             int attempts = 0;
-            CommitResult? written = await new MultiDocumentTransaction(_services, parts).RunAsync(() => ++attempts <= AttemptsInTurn && decide(), addOthers, deadline)
+            CommitResult? written = await new MultiDocumentTransaction(_services, parts)
+                .RunAsync(() => ++attempts <= AttemptsInTurn && decide(), addOthers, deadline)
                 .ConfigureAwait(false);
             if (attempts <= AttemptsInTurn)
             {
@@ -171,14 +209,17 @@ public sealed class Transactions
         {
             var parts = new TransactionParts(_services, _counters, _fences, _configuration, _queues, reads, s_noLocks);
             OperationResult[] results = [];
-            await new MultiDocumentTransaction(_services, parts.All).RunAsync(
-                () =>
-                {
-                    results = [.. reads.Select(parts.Apply)];
-                    return false;
-                },
-                _ => { },
-                deadline).ConfigureAwait(false);
+            await new MultiDocumentTransaction(_services, parts.All)
+                .RunAsync(
+                    () =>
+                    {
+                        results = [.. reads.Select(parts.Apply)];
+                        return false;
+                    },
+                    _ => { },
+                    deadline
+                )
+                .ConfigureAwait(false);
             if (!Array.Exists(results, result => result.IsOutdated))
             {
                 return results;
@@ -189,10 +230,23 @@ public sealed class Transactions
     }
 
     /// <summary>Which locks those leases are on that are on several.</summary>
-    private async Task<IReadOnlyDictionary<string, IReadOnlyList<LockMember>>> FindLocksAsync(IEnumerable<TransactionOperation.Release> releases, Deadline deadline)
+    private async Task<IReadOnlyDictionary<string, IReadOnlyList<LockMember>>> FindLocksAsync(
+        IEnumerable<TransactionOperation.Release> releases,
+        Deadline deadline
+    )
     {
-        Lease[] leases = [.. releases.Select(one => Lease.Parse(_services.Options.Root, one.LeaseId)).OfType<Lease>().Where(one => one.IsOfSeveralLocks).Distinct()];
-        return leases.Length == 0 ? s_noLocks
-            : (await new LeaseReader(_services).FindAsync(leases, deadline).ConfigureAwait(false)).OfType<SeenLease>().ToDictionary(one => one.Lease.Id, one => one.Held.Record.Locks!);
+        Lease[] leases =
+        [
+            .. releases
+                .Select(one => Lease.Parse(_services.Options.Root, one.LeaseId))
+                .OfType<Lease>()
+                .Where(one => one.IsOfSeveralLocks)
+                .Distinct(),
+        ];
+        return leases.Length == 0
+            ? s_noLocks
+            : (await new LeaseReader(_services).FindAsync(leases, deadline).ConfigureAwait(false))
+                .OfType<SeenLease>()
+                .ToDictionary(one => one.Lease.Id, one => one.Held.Record.Locks!);
     }
 }

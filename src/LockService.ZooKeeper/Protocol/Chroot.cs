@@ -5,7 +5,9 @@ internal readonly struct Chroot(string prefix)
 {
     /// <summary>The server's path of a client's path; the client's "/" is the chroot itself.</summary>
     internal string Apply(string path) =>
-        prefix.Length == 0 ? path : path == "/" ? prefix : prefix + path;
+        prefix.Length == 0 ? path
+        : path == "/" ? prefix
+        : prefix + path;
 
     /// <summary>
     /// The server's form of a text that is not the path of a node: a prefix of paths, or the path of a sequential node before it has

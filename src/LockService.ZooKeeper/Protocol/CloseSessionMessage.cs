@@ -5,9 +5,7 @@ internal readonly struct CloseSessionMessage : IMessage<Nothing>
 {
     public OpCode Op => OpCode.CloseSession;
 
-    public void WriteTo(JuteWriter writer)
-    {
-    }
+    public void WriteTo(JuteWriter writer) { }
 
     public Nothing ReadFrom(ref JuteReader reader) => default;
 }

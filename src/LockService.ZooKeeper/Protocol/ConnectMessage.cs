@@ -22,7 +22,6 @@ internal readonly record struct ConnectResponse(int TimeoutMs, long SessionId, b
     internal static ConnectResponse ReadFrom(ref JuteReader reader)
     {
         reader.ReadInt();
-        return new ConnectResponse(
-            reader.ReadInt(), reader.ReadLong(), reader.ReadBuffer(), reader.Remaining > 0 && reader.ReadBool());
+        return new ConnectResponse(reader.ReadInt(), reader.ReadLong(), reader.ReadBuffer(), reader.Remaining > 0 && reader.ReadBool());
     }
 }

@@ -4,7 +4,13 @@ namespace LockService.ZooKeeper.Protocol;
 // createTTL (21): the same, then long ttl
 // reply: ustring path, Stat
 internal readonly struct CreateMessage(
-    Chroot chroot, string path, ReadOnlyMemory<byte> data, CreateMode mode, IReadOnlyList<Acl> acl, long ttlMs) : IMessage<CreatedNode>
+    Chroot chroot,
+    string path,
+    ReadOnlyMemory<byte> data,
+    CreateMode mode,
+    IReadOnlyList<Acl> acl,
+    long ttlMs
+) : IMessage<CreatedNode>
 {
     public OpCode Op => OpCodeOf(mode);
 
@@ -13,18 +19,25 @@ internal readonly struct CreateMessage(
     public CreatedNode ReadFrom(ref JuteReader reader) => new(chroot.Strip(reader.ReadString()), reader.ReadStat());
 
     /// <summary>A container made with create or create2 would silently be a plain node; one with a TTL is refused there.</summary>
-    internal static OpCode OpCodeOf(CreateMode mode) => mode switch
-    {
-        CreateMode.Container => OpCode.CreateContainer,
-        CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl => OpCode.CreateTtl,
-        _ => OpCode.Create2,
-    };
+    internal static OpCode OpCodeOf(CreateMode mode) =>
+        mode switch
+        {
+            CreateMode.Container => OpCode.CreateContainer,
+            CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl => OpCode.CreateTtl,
+            _ => OpCode.Create2,
+        };
 
     internal static string PathOf(Chroot chroot, string path, CreateMode mode) =>
         NodePath.IsSequential(mode) ? chroot.ApplyToPrefix(path) : chroot.Apply(path);
 
     internal static void WriteBody(
-        JuteWriter writer, string serverPath, ReadOnlySpan<byte> data, CreateMode mode, IReadOnlyList<Acl> acl, long ttlMs)
+        JuteWriter writer,
+        string serverPath,
+        ReadOnlySpan<byte> data,
+        CreateMode mode,
+        IReadOnlyList<Acl> acl,
+        long ttlMs
+    )
     {
         writer.WriteString(serverPath);
         writer.WriteBuffer(data);

@@ -23,8 +23,13 @@ internal sealed class DigestMd5
     internal DigestMd5(UserPassword user, ReadOnlySpan<byte> challenge, string clientNonce)
     {
         Dictionary<string, string> directives = Parse(Encoding.UTF8.GetString(challenge));
-        bool protectionFits = !directives.TryGetValue("qop", out string? offered) || offered.Split(',', StringSplitOptions.TrimEntries).Contains("auth");
-        if (!protectionFits || directives.GetValueOrDefault("algorithm") != "md5-sess" || !directives.TryGetValue("nonce", out string? nonce))
+        bool protectionFits =
+            !directives.TryGetValue("qop", out string? offered) || offered.Split(',', StringSplitOptions.TrimEntries).Contains("auth");
+        if (
+            !protectionFits
+            || directives.GetValueOrDefault("algorithm") != "md5-sess"
+            || !directives.TryGetValue("nonce", out string? nonce)
+        )
         {
             throw new ProtocolException("a SASL challenge that is not DIGEST-MD5 with md5-sess and auth");
         }
@@ -38,9 +43,11 @@ internal sealed class DigestMd5
     internal static string NewNonce() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
 
     /// <summary>The client's second token.</summary>
-    internal byte[] Response() => Encoding.ASCII.GetBytes(
-        $"charset=utf-8,username=\"{Quoted(_user.User)}\",realm=\"{Quoted(_realm)}\",nonce=\"{Quoted(_nonce)}\",nc=00000001,"
-        + $"cnonce=\"{_clientNonce}\",digest-uri=\"{Uri}\",maxbuf=65536,response={Proof("AUTHENTICATE:" + Uri)},qop=auth");
+    internal byte[] Response() =>
+        Encoding.ASCII.GetBytes(
+            $"charset=utf-8,username=\"{Quoted(_user.User)}\",realm=\"{Quoted(_realm)}\",nonce=\"{Quoted(_nonce)}\",nc=00000001,"
+                + $"cnonce=\"{_clientNonce}\",digest-uri=\"{Uri}\",maxbuf=65536,response={Proof("AUTHENTICATE:" + Uri)},qop=auth"
+        );
 
     /// <summary>Whether the server's second token, <c>rspauth=...</c>, proves that it knows the password.</summary>
     internal bool IsProof(ReadOnlySpan<byte> token)
@@ -49,7 +56,11 @@ internal sealed class DigestMd5
         return CryptographicOperations.FixedTimeEquals(expected, token);
     }
 
-    [SuppressMessage("Security", "CA5351:Do Not Use Broken Cryptographic Algorithms", Justification = "The mechanism demands it; TLS protects it.")]
+    [SuppressMessage(
+        "Security",
+        "CA5351:Do Not Use Broken Cryptographic Algorithms",
+        Justification = "The mechanism demands it; TLS protects it."
+    )]
     private static byte[] Hash(ReadOnlySpan<byte> bytes) => MD5.HashData(bytes);
 
     private static string HexHash(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(Hash(bytes));

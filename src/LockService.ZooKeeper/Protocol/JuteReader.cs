@@ -32,7 +32,9 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
     internal byte[]? ReadNullableBuffer()
     {
         int length = ReadInt();
-        return length == -1 ? null : length <= 0 ? CheckNull(length) : Take(length).ToArray();
+        return length == -1 ? null
+            : length <= 0 ? CheckNull(length)
+            : Take(length).ToArray();
     }
 
     /// <summary>Skips these bytes if they come next.</summary>
@@ -61,7 +63,8 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
     }
 
     /// <summary>The path of a request, which cannot be null.</summary>
-    internal string ReadPath() => _rest.StartsWith<byte>([0xff, 0xff, 0xff, 0xff]) ? throw new ProtocolException("null instead of a path") : ReadString();
+    internal string ReadPath() =>
+        _rest.StartsWith<byte>([0xff, 0xff, 0xff, 0xff]) ? throw new ProtocolException("null instead of a path") : ReadString();
 
     internal string[] ReadStrings()
     {
@@ -113,11 +116,11 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
             BinaryPrimitives.ReadInt64BigEndian(stat[44..]),
             BinaryPrimitives.ReadInt32BigEndian(stat[52..]),
             BinaryPrimitives.ReadInt32BigEndian(stat[56..]),
-            BinaryPrimitives.ReadInt64BigEndian(stat[60..]));
+            BinaryPrimitives.ReadInt64BigEndian(stat[60..])
+        );
     }
 
-    private static byte[] CheckNull(int length) =>
-        length >= -1 ? [] : throw new ProtocolException($"a negative length ({length})");
+    private static byte[] CheckNull(int length) => length >= -1 ? [] : throw new ProtocolException($"a negative length ({length})");
 
     private ReadOnlySpan<byte> Take(int count)
     {

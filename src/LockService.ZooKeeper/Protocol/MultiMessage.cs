@@ -15,7 +15,14 @@ internal readonly struct MultiMessage(Chroot chroot, TransactionPart[] parts) : 
             {
                 case TransactionPart.Create create:
                     MultiHeader.Write(writer, CreateMessage.OpCodeOf(create.Mode));
-                    CreateMessage.WriteBody(writer, CreateMessage.PathOf(chroot, create.Path, create.Mode), create.Data.Span, create.Mode, create.Acl, create.TtlMs);
+                    CreateMessage.WriteBody(
+                        writer,
+                        CreateMessage.PathOf(chroot, create.Path, create.Mode),
+                        create.Data.Span,
+                        create.Mode,
+                        create.Acl,
+                        create.TtlMs
+                    );
                     break;
                 case TransactionPart.Delete delete:
                     MultiHeader.Write(writer, OpCode.Delete);
@@ -69,15 +76,18 @@ internal readonly struct MultiMessage(Chroot chroot, TransactionPart[] parts) : 
     }
 
     /// <summary>The reply's type decides, not the request's: servers before 3.7.2 and 3.8.2 answer create2 as create.</summary>
-    private TransactionPartResult ReadResult(ref JuteReader reader, OpCode type) => type switch
-    {
-        OpCode.Create => new TransactionPartResult(chroot.Strip(reader.ReadString()), null),
-        OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl =>
-            new TransactionPartResult(chroot.Strip(reader.ReadString()), reader.ReadStat()),
-        OpCode.SetData => new TransactionPartResult(null, reader.ReadStat()),
-        OpCode.Delete or OpCode.Check => default,
-        _ => throw new ProtocolException($"a transaction result of type {(int)type}"),
-    };
+    private TransactionPartResult ReadResult(ref JuteReader reader, OpCode type) =>
+        type switch
+        {
+            OpCode.Create => new TransactionPartResult(chroot.Strip(reader.ReadString()), null),
+            OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl => new TransactionPartResult(
+                chroot.Strip(reader.ReadString()),
+                reader.ReadStat()
+            ),
+            OpCode.SetData => new TransactionPartResult(null, reader.ReadStat()),
+            OpCode.Delete or OpCode.Check => default,
+            _ => throw new ProtocolException($"a transaction result of type {(int)type}"),
+        };
 
     /// <summary>The parts before the culprit carry no error, those after it were not tried.</summary>
     private static TransactionResult Refused(ErrorCode?[] codes)

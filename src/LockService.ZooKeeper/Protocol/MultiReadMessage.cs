@@ -34,13 +34,19 @@ internal readonly struct MultiReadMessage(Chroot chroot, ReadPart[] parts) : IMe
             {
                 OpCode.Error => new ReadPartResult(part, Refusal((ErrorCode)reader.ReadInt()), null, null),
                 OpCode.GetChildren when part.OfChildren => new ReadPartResult(part, ErrorCode.Ok, null, reader.ReadStrings()),
-                OpCode.GetData when !part.OfChildren =>
-                    new ReadPartResult(part, ErrorCode.Ok, new NodeData(reader.ReadBuffer(), reader.ReadStat()), null),
+                OpCode.GetData when !part.OfChildren => new ReadPartResult(
+                    part,
+                    ErrorCode.Ok,
+                    new NodeData(reader.ReadBuffer(), reader.ReadStat()),
+                    null
+                ),
                 _ => throw new ProtocolException($"a result of type {(int)type} in a batch of reads"),
             };
         }
 
-        return count == parts.Length ? new ReadBatchResult(results) : throw new ProtocolException($"{count} results for a batch of {parts.Length}");
+        return count == parts.Length
+            ? new ReadBatchResult(results)
+            : throw new ProtocolException($"{count} results for a batch of {parts.Length}");
     }
 
     private static ErrorCode Refusal(ErrorCode error) =>

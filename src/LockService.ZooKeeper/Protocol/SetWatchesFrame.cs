@@ -18,7 +18,14 @@ internal static class SetWatchesFrame
     {
         // Servers before 3.6 do not know setWatches2.
         int used = watches.Any(watch => watch.Kind >= WatchKind.Persistent) ? AllLists : OneShotLists;
-        List<string>[] lists = [[], [], [], [], []];
+        List<string>[] lists =
+        [
+            [],
+            [],
+            [],
+            [],
+            [],
+        ];
         int size = 0;
         var previous = WatchKind.Data;
         foreach ((WatchKind kind, string path) in watches)

@@ -8,9 +8,7 @@ internal readonly struct WhoAmIMessage : IMessage<IReadOnlyList<ClientIdentity>>
 
     public OpCode Op => OpCode.WhoAmI;
 
-    public void WriteTo(JuteWriter writer)
-    {
-    }
+    public void WriteTo(JuteWriter writer) { }
 
     public IReadOnlyList<ClientIdentity> ReadFrom(ref JuteReader reader)
     {

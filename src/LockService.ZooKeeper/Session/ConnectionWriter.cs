@@ -29,7 +29,13 @@ internal sealed class ConnectionWriter : IDisposable
     private volatile bool _stopped;
     private volatile Exception? _failure;
 
-    internal ConnectionWriter(FrameConnection connection, RequestQueue queue, SignsOfLife life, ZooKeeperOptions options, TimeSpan pingInterval)
+    internal ConnectionWriter(
+        FrameConnection connection,
+        RequestQueue queue,
+        SignsOfLife life,
+        ZooKeeperOptions options,
+        TimeSpan pingInterval
+    )
     {
         _connection = connection;
         _queue = queue;

@@ -78,7 +78,8 @@ internal sealed class Handshake(FrameConnection connection, ZooKeeperOptions opt
             var reader = new JuteReader(connection.ReadFrame());
             return ConnectResponse.ReadFrom(ref reader);
         }
-        catch (Exception e) when (e is EndOfStreamException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown })
+        catch (Exception e)
+            when (e is EndOfStreamException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown })
         {
             throw new SilentRefusalException(e);
         }
@@ -125,7 +126,8 @@ internal sealed class Handshake(FrameConnection connection, ZooKeeperOptions opt
             AuthenticationRefusedException.ThrowIf(error, credential);
             return error == ErrorCode.Ok ? reader : throw new ProtocolException($"the error {error} when {credential} was presented");
         }
-        catch (Exception e) when (e is EndOfStreamException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown })
+        catch (Exception e)
+            when (e is EndOfStreamException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown })
         {
             throw new CredentialIgnoredException($"the server closed the connection without an answer when {credential} was presented", e);
         }

@@ -72,7 +72,9 @@ internal sealed class PendingRequest<TMessage, TReply>(TMessage message, string?
         {
             _queue = queue;
             _registration = cancellation.UnsafeRegister(
-                static (state, token) => ((PendingRequest<TMessage, TReply>)state!).GiveUp(token), this);
+                static (state, token) => ((PendingRequest<TMessage, TReply>)state!).GiveUp(token),
+                this
+            );
 
             // Completed before the registration was stored: nobody else would remove it. Each side writes first and looks then, so that one of
             // them sees the other.

@@ -28,7 +28,8 @@ internal sealed class PersistentWatchTable
             else if (watches[0].Scope != watch.Scope)
             {
                 throw new InvalidOperationException(
-                    $"'{watch.Path}' has a watch of scope {watches[0].Scope}; servers before 3.9 keep one scope for each path of a client.");
+                    $"'{watch.Path}' has a watch of scope {watches[0].Scope}; servers before 3.9 keep one scope for each path of a client."
+                );
             }
 
             watches.Add(watch);
@@ -149,8 +150,11 @@ internal sealed class PersistentWatchTable
     /// <summary>A change of children reaches recursive watches too, when a child watch lies below them; it is not meant for them.</summary>
     private void AddConcerned(List<PersistentWatch> concerned, WatchEventType type, string path, WatchScope scope)
     {
-        if (_wanted.TryGetValue(path, out List<PersistentWatch>? watches) && watches[0].Scope == scope
-            && !(scope == WatchScope.Subtree && type == WatchEventType.NodeChildrenChanged))
+        if (
+            _wanted.TryGetValue(path, out List<PersistentWatch>? watches)
+            && watches[0].Scope == scope
+            && !(scope == WatchScope.Subtree && type == WatchEventType.NodeChildrenChanged)
+        )
         {
             concerned.AddRange(watches.Where(watch => watch.IsActive));
         }

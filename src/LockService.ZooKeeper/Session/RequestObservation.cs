@@ -36,14 +36,16 @@ internal sealed class RequestObservation
     internal void Answered(ErrorCode refusal) =>
         Stop(refusal == ErrorCode.Ok ? "Done" : nameof(RequestOutcome.Refused), refusal == ErrorCode.Ok ? null : refusal.ToString());
 
-    internal void Failed(Exception failure) => Stop(
-        failure switch
-        {
-            ZooKeeperException e => e.Outcome.ToString(),
-            RequestAbandonedException e => e.Outcome.ToString(),
-            _ => nameof(RequestOutcome.Unknown),
-        },
-        failure is RequestRefusedException refused ? refused.Code.ToString() : failure.GetType().Name);
+    internal void Failed(Exception failure) =>
+        Stop(
+            failure switch
+            {
+                ZooKeeperException e => e.Outcome.ToString(),
+                RequestAbandonedException e => e.Outcome.ToString(),
+                _ => nameof(RequestOutcome.Unknown),
+            },
+            failure is RequestRefusedException refused ? refused.Code.ToString() : failure.GetType().Name
+        );
 
     /// <summary>Only the first counts: an answer and a cancellation may meet.</summary>
     private void Stop(string outcome, string? error)

@@ -141,9 +141,11 @@ internal sealed class RequestQueue
     internal bool TakeBatch(JuteWriter writer, int batchBytes, int maxRequestBytes)
     {
         long now = _clock.GetTimestamp();
-        while (writer.Length < batchBytes
+        while (
+            writer.Length < batchBytes
             && Volatile.Read(ref _inFlightCount) + _encoded.Count < _maxInFlight
-            && TryClaim(out PendingRequest? request))
+            && TryClaim(out PendingRequest? request)
+        )
         {
             if (request.TryStartSending())
             {

@@ -231,7 +231,13 @@ internal sealed partial class SessionLoop : ClientSession
         _everConnected = true;
         _refusals.Reset();
         // What goes as it should is no news, unless it did not before.
-        Log.Connected(_logger, _losses > 0 ? LogLevel.Information : LogLevel.Debug, connection.Server, Identity.Id, Identity.Timeout.TotalMilliseconds);
+        Log.Connected(
+            _logger,
+            _losses > 0 ? LogLevel.Information : LogLevel.Debug,
+            connection.Server,
+            Identity.Id,
+            Identity.Timeout.TotalMilliseconds
+        );
         _losses = 0;
         SetStatus(new SessionStatus(SessionState.Connected, connection.Server, null, Options.Clock.GetTimestamp()));
         var writer = new ConnectionWriter(connection, Requests, Life, Options, Identity.Timeout / 3);
@@ -287,14 +293,19 @@ internal sealed partial class SessionLoop : ClientSession
         _finished.SetResult();
     }
 
-    private static bool IsConnectionFailure(Exception e) => e is SocketException or IOException or ProtocolException or ObjectDisposedException;
+    private static bool IsConnectionFailure(Exception e) =>
+        e is SocketException or IOException or ProtocolException or ObjectDisposedException;
 
     private static partial class Log
     {
         [LoggerMessage(EventId = 1, Message = "Connected to ZooKeeper at {Server}, session 0x{SessionId:x}, timeout {TimeoutMs} ms")]
         internal static partial void Connected(ILogger logger, LogLevel level, IPEndPoint server, long sessionId, double timeoutMs);
 
-        [LoggerMessage(2, LogLevel.Warning, "No connection to ZooKeeper at {Server}, session 0x{SessionId:x}. If this lasts, check that it runs and can be reached: {Reason}")]
+        [LoggerMessage(
+            2,
+            LogLevel.Warning,
+            "No connection to ZooKeeper at {Server}, session 0x{SessionId:x}. If this lasts, check that it runs and can be reached: {Reason}"
+        )]
         internal static partial void ConnectionLost(ILogger logger, string server, long sessionId, string reason);
 
         [LoggerMessage(3, LogLevel.Information, "ZooKeeper session 0x{SessionId:x} ended: {End}")]
@@ -310,7 +321,8 @@ internal sealed partial class SessionLoop : ClientSession
             5,
             LogLevel.Critical,
             "Every ZooKeeper server has refused session 0x{SessionId:x} without an answer for {Seconds} s. Unless the ensemble has lost its quorum, "
-            + "its data is older than zxid 0x{Zxid:x}, which this session has seen: it may have been restored from a backup")]
+                + "its data is older than zxid 0x{Zxid:x}, which this session has seen: it may have been restored from a backup"
+        )]
         internal static partial void RefusedByAll(ILogger logger, long sessionId, long zxid, double seconds);
     }
 }

@@ -18,10 +18,16 @@ internal static class SessionlessRequest
             NetworkStream plain = connection.GetStream();
             // The handshake blocks, and ends only with its connection.
             using CancellationTokenRegistration abort = cancellation.Register(connection.Dispose);
-            using Stream stream = tls is null ? plain : await Task.Run(() => TlsChannel.Open(plain, tls, server.Host), cancellation).ConfigureAwait(false);
+            using Stream stream = tls is null
+                ? plain
+                : await Task.Run(() => TlsChannel.Open(plain, tls, server.Host), cancellation).ConfigureAwait(false);
             await stream.WriteAsync(Encoding.ASCII.GetBytes(word), cancellation).ConfigureAwait(false);
             byte[] answer = new byte[MaxBytes];
-            return Encoding.UTF8.GetString(answer, 0, await stream.ReadAtLeastAsync(answer, MaxBytes, throwOnEndOfStream: false, cancellation).ConfigureAwait(false));
+            return Encoding.UTF8.GetString(
+                answer,
+                0,
+                await stream.ReadAtLeastAsync(answer, MaxBytes, throwOnEndOfStream: false, cancellation).ConfigureAwait(false)
+            );
         }
         catch (Exception e) when (e is SocketException || cancellation.IsCancellationRequested)
         {

@@ -22,7 +22,8 @@ internal static class Telemetry
         "s",
         "From the call to the completion of a request, the wait for a connection included.",
         null,
-        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5] });
+        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5] }
+    );
 
     private static readonly long[] s_ends = new long[Enum.GetValues<SessionEnd>().Length];
     private static long s_reconnects;
@@ -31,15 +32,36 @@ internal static class Telemetry
     {
         // These are there with 0 from the beginning: an alert sees the first event only if there was a value before it.
         s_meter.CreateObservableCounter(
-            "zookeeper.client.reconnects", () => Interlocked.Read(ref s_reconnects), "{connection}", "Connections of a session after its first one.");
+            "zookeeper.client.reconnects",
+            () => Interlocked.Read(ref s_reconnects),
+            "{connection}",
+            "Connections of a session after its first one."
+        );
         s_meter.CreateObservableCounter("zookeeper.client.session.ends", EndsByReason, "{session}", "Sessions that have ended, by reason.");
         s_meter.CreateObservableUpDownCounter(
-            "zookeeper.client.requests.in_flight", () => Sum(session => session.InFlight), "{request}", "Requests sent and not answered yet.");
+            "zookeeper.client.requests.in_flight",
+            () => Sum(session => session.InFlight),
+            "{request}",
+            "Requests sent and not answered yet."
+        );
         s_meter.CreateObservableUpDownCounter(
-            "zookeeper.client.requests.queued", () => Sum(session => session.Queued), "{request}", "Requests that wait to be sent.");
+            "zookeeper.client.requests.queued",
+            () => Sum(session => session.Queued),
+            "{request}",
+            "Requests that wait to be sent."
+        );
         s_meter.CreateObservableUpDownCounter(
-            "zookeeper.client.watches", () => Sum(session => session.Watches.Count), "{watch}", "Watches that wait for an event.");
-        s_meter.CreateObservableUpDownCounter("zookeeper.client.sessions", SessionsByState, "{session}", "Sessions that have not ended, by state.");
+            "zookeeper.client.watches",
+            () => Sum(session => session.Watches.Count),
+            "{watch}",
+            "Watches that wait for an event."
+        );
+        s_meter.CreateObservableUpDownCounter(
+            "zookeeper.client.sessions",
+            SessionsByState,
+            "{session}",
+            "Sessions that have not ended, by state."
+        );
     }
 
     /// <summary>Whether anybody wants to know about single requests; all that a request costs if nobody does.</summary>
@@ -64,5 +86,7 @@ internal static class Telemetry
     private static IEnumerable<Measurement<long>> SessionsByState() =>
         from state in (SessionState[])[SessionState.Connecting, SessionState.Connected]
         select new Measurement<long>(
-            s_sessions.Keys.LongCount(session => session.Status.State == state), new KeyValuePair<string, object?>("state", state.ToString()));
+            s_sessions.Keys.LongCount(session => session.Status.State == state),
+            new KeyValuePair<string, object?>("state", state.ToString())
+        );
 }

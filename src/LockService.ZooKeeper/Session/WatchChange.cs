@@ -10,22 +10,16 @@ namespace LockService.ZooKeeper.Session;
 internal abstract class WatchChange
 {
     /// <summary>The request is being written; by the writer alone.</summary>
-    internal virtual void Writing()
-    {
-    }
+    internal virtual void Writing() { }
 
     /// <summary>The server has carried it out.</summary>
     internal abstract void Done(WatchKind? kept);
 
     /// <summary>The server has refused it.</summary>
-    internal virtual void Refused()
-    {
-    }
+    internal virtual void Refused() { }
 
     /// <summary>It was carried out, but the caller had left.</summary>
-    internal virtual void Abandoned()
-    {
-    }
+    internal virtual void Abandoned() { }
 }
 
 /// <summary>A read that sets a one-shot watch.</summary>

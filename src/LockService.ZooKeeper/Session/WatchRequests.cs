@@ -12,7 +12,12 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
 
     /// <summary>Sends a read that sets a one-shot watch.</summary>
     internal async Task<Watched<TReply>> ReadAsync<TMessage, TReply>(
-        Func<string, Func<bool>, TMessage> message, WatchKind kind, string serverPath, string path, CancellationToken cancellation)
+        Func<string, Func<bool>, TMessage> message,
+        WatchKind kind,
+        string serverPath,
+        string path,
+        CancellationToken cancellation
+    )
         where TMessage : struct, IMessage<TReply>
     {
         var watch = new Watch(path);
@@ -25,7 +30,13 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
     internal async Task<Watched<NodeData>?> ReadDataAsync(string serverPath, string path, CancellationToken cancellation)
     {
         Watched<NodeData?> read = await ReadAsync<GetDataMessage, NodeData?>(
-            static (node, asks) => new GetDataMessage(node, asks), WatchKind.Data, serverPath, path, cancellation).ConfigureAwait(false);
+                static (node, asks) => new GetDataMessage(node, asks),
+                WatchKind.Data,
+                serverPath,
+                path,
+                cancellation
+            )
+            .ConfigureAwait(false);
         return read.Value is null ? null : new Watched<NodeData>(read.Value, read.Watch);
     }
 
@@ -71,7 +82,12 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
         lock (_order)
         {
             return Table.Persistent.Remove(serverPath, watch)
-                ? Release(watch.Scope == WatchScope.Subtree ? WatchKind.Recursive : WatchKind.Persistent, serverPath, watch.Path, cancellation)
+                ? Release(
+                    watch.Scope == WatchScope.Subtree ? WatchKind.Recursive : WatchKind.Persistent,
+                    serverPath,
+                    watch.Path,
+                    cancellation
+                )
                 : Task.CompletedTask;
         }
     }
@@ -89,6 +105,8 @@ internal sealed class WatchRequests(ClientSession session, Chroot chroot)
 
         var message = new CheckWatchesMessage(serverPath, type, remove: true);
         return session.Send(
-            new PendingRequest<CheckWatchesMessage, bool>(message, path) { Change = new WatchRemoval(Table, serverPath, type) }, cancellation);
+            new PendingRequest<CheckWatchesMessage, bool>(message, path) { Change = new WatchRemoval(Table, serverPath, type) },
+            cancellation
+        );
     }
 }

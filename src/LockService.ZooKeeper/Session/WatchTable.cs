@@ -78,12 +78,13 @@ internal sealed class WatchTable
     }
 
     /// <summary>Whether a read must ask for its watch, because no persistent registration of the path reports the same.</summary>
-    internal bool MustAsk(WatchKind kind, string serverPath) => Persistent.Registered(serverPath) switch
-    {
-        WatchScope.Node => false,
-        WatchScope.Subtree => kind == WatchKind.Child,
-        _ => true,
-    };
+    internal bool MustAsk(WatchKind kind, string serverPath) =>
+        Persistent.Registered(serverPath) switch
+        {
+            WatchScope.Node => false,
+            WatchScope.Subtree => kind == WatchKind.Child,
+            _ => true,
+        };
 
     /// <summary>What the server may forget about a path, now that a watch of this kind is gone; null if the rest is still needed.</summary>
     internal WatcherType? Superfluous(WatchKind gone, string serverPath)
@@ -133,8 +134,9 @@ internal sealed class WatchTable
         HashSet<string> recursive = [.. persistent.Where(watch => watch.Scope == WatchScope.Subtree).Select(watch => watch.Path)];
         lock (_gate)
         {
-            ILookup<bool, (WatchKind Kind, string Path)> late =
-                _watches.Keys.ToLookup(watch => watch.Kind == WatchKind.Child && recursive.Contains(watch.Path));
+            ILookup<bool, (WatchKind Kind, string Path)> late = _watches.Keys.ToLookup(watch =>
+                watch.Kind == WatchKind.Child && recursive.Contains(watch.Path)
+            );
             return
             [
                 .. late[false].OrderBy(watch => watch.Kind),
@@ -171,13 +173,14 @@ internal sealed class WatchTable
         Array.ForEach(Persistent.All(), watch => watch.End());
     }
 
-    private static WatchKind[] Concerned(WatchEventType type) => type switch
-    {
-        WatchEventType.NodeCreated or WatchEventType.NodeDataChanged => s_dataAndExist,
-        WatchEventType.NodeChildrenChanged => s_child,
-        WatchEventType.NodeDeleted => s_all,
-        _ => [],
-    };
+    private static WatchKind[] Concerned(WatchEventType type) =>
+        type switch
+        {
+            WatchEventType.NodeCreated or WatchEventType.NodeDataChanged => s_dataAndExist,
+            WatchEventType.NodeChildrenChanged => s_child,
+            WatchEventType.NodeDeleted => s_all,
+            _ => [],
+        };
 
     private void Fire(WatchKind kind, string serverPath, WatchEventType type)
     {
@@ -189,5 +192,4 @@ internal sealed class WatchTable
 
         fired?.ForEach(watch => watch.Complete(type));
     }
-
 }

@@ -39,7 +39,9 @@ internal sealed class FrameConnection : IDisposable
     internal FrameConnection(ServerAddress server, int maxFrame, TimeProvider clock, Func<Stream>? inProcess = null)
     {
         _inProcess = inProcess;
-        _socket = inProcess is null ? new Socket(server.EndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true } : null;
+        _socket = inProcess is null
+            ? new Socket(server.EndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
+            : null;
         _server = server;
         _maxFrame = maxFrame;
         _clock = clock;
@@ -171,7 +173,10 @@ internal sealed class FrameConnection : IDisposable
                 failure = e;
             }
         })
-        { IsBackground = true, Name = "zookeeper-connect" };
+        {
+            IsBackground = true,
+            Name = "zookeeper-connect",
+        };
         long start = _clock.GetTimestamp();
         attempt.Start();
         while (!attempt.Join(s_abortInterval))
@@ -209,7 +214,9 @@ internal sealed class FrameConnection : IDisposable
 
     /// <summary>TLS wraps what the socket says.</summary>
     private Exception Unwrapped(IOException e) =>
-        _socket is null ? e : e.InnerException is SocketException inner ? inner : new TlsRefusedException(_server.Host, e);
+        _socket is null ? e
+        : e.InnerException is SocketException inner ? inner
+        : new TlsRefusedException(_server.Host, e);
 
     private void Fill(int wanted)
     {

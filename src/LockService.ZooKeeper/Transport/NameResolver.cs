@@ -14,9 +14,7 @@ internal sealed class NameResolver(Func<string, IPAddress[]> system, TimeSpan li
 
     /// <summary>Asks the system, for at most a second.</summary>
     internal NameResolver()
-        : this(Dns.GetHostAddresses, TimeSpan.FromSeconds(1))
-    {
-    }
+        : this(Dns.GetHostAddresses, TimeSpan.FromSeconds(1)) { }
 
     /// <exception cref="SocketException">The name has no address, or none was found in time, and none is known from before.</exception>
     internal IPAddress[] Resolve(string host)

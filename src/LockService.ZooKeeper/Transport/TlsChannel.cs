@@ -22,16 +22,19 @@ internal static class TlsChannel
         try
         {
             using var material = new TlsMaterial(options);
-            stream.AuthenticateAsClient(new SslClientAuthenticationOptions
-            {
-                TargetHost = name,
-                EnabledSslProtocols = options.Protocols,
-                CertificateChainPolicy = Policy(options, material),
-                ClientCertificateContext =
-                    material.Own is { } own ? SslStreamCertificateContext.Create(own, material.Intermediates, offline: true) : null,
-                // A resumed handshake would skip the certificates.
-                AllowTlsResume = false,
-            });
+            stream.AuthenticateAsClient(
+                new SslClientAuthenticationOptions
+                {
+                    TargetHost = name,
+                    EnabledSslProtocols = options.Protocols,
+                    CertificateChainPolicy = Policy(options, material),
+                    ClientCertificateContext = material.Own is { } own
+                        ? SslStreamCertificateContext.Create(own, material.Intermediates, offline: true)
+                        : null,
+                    // A resumed handshake would skip the certificates.
+                    AllowTlsResume = false,
+                }
+            );
             return stream;
         }
         catch (Exception e)

@@ -20,7 +20,23 @@ public sealed class CertificateNameTests : IDisposable
     public void A_name_counts_as_what_it_is_and_as_nothing_else(string name, string kind)
     {
         KeyRing ring = KeyRing.Read(
-            JsonSerializer.SerializeToUtf8Bytes(new { principals = new[] { new { name = "ada", certificates = new[] { name }, permissions = Array.Empty<string>() } } }), null, TimeProvider.System);
+            JsonSerializer.SerializeToUtf8Bytes(
+                new
+                {
+                    principals = new[]
+                    {
+                        new
+                        {
+                            name = "ada",
+                            certificates = new[] { name },
+                            permissions = Array.Empty<string>(),
+                        },
+                    },
+                }
+            ),
+            null,
+            TimeProvider.System
+        );
         using X509Certificate2 subject = _authority.IssueClient(name.Replace("CN=", "", StringComparison.Ordinal));
         using X509Certificate2 mail = _authority.IssueClient("other", (1, name));
         using X509Certificate2 host = _authority.IssueClient("other", (2, name));

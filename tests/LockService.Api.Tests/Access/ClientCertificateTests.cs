@@ -34,12 +34,16 @@ public sealed class ClientCertificateTests : IAsyncLifetime
             "",
             [$"SSL_CERT_FILE={PathOf("authority.crt")}"],
             [
-                $"--LockService:DataDirectory={PathOf("data")}", $"--LockService:KeyFile={PathOf("present/keys.json")}",
-                $"--LockService:ClientAuthorityFile={PathOf("authority.crt")}", $"--LockService:TokenAuthority={_issuerAddress}",
-                $"--LockService:TokenAudience={TokenIssuer.Audience}", $"--Kestrel:Certificates:Default:Path={PathOf("server.crt")}",
+                $"--LockService:DataDirectory={PathOf("data")}",
+                $"--LockService:KeyFile={PathOf("present/keys.json")}",
+                $"--LockService:ClientAuthorityFile={PathOf("authority.crt")}",
+                $"--LockService:TokenAuthority={_issuerAddress}",
+                $"--LockService:TokenAudience={TokenIssuer.Audience}",
+                $"--Kestrel:Certificates:Default:Path={PathOf("server.crt")}",
                 $"--Kestrel:Certificates:Default:KeyPath={PathOf("server.key")}",
             ],
-            _address);
+            _address
+        );
         await _service.ReadyAsync();
     }
 
@@ -63,7 +67,10 @@ public sealed class ClientCertificateTests : IAsyncLifetime
 
         using HttpClient hers = ClientWith(ada);
         (await new Caller(hers).PostAsync("/v1/locks/ada.1/acquire")).Expect(200);
-        Assert.Equal("use locks/bob", (await new Caller(hers).PostAsync("/v1/locks/bob/acquire")).ExpectProblem(403, "forbidden").Text("missing"));
+        Assert.Equal(
+            "use locks/bob",
+            (await new Caller(hers).PostAsync("/v1/locks/bob/acquire")).ExpectProblem(403, "forbidden").Text("missing")
+        );
         foreach (X509Certificate2? other in new[] { bob, forged, host, null })
         {
             using HttpClient client = ClientWith(other);
@@ -81,7 +88,9 @@ public sealed class ClientCertificateTests : IAsyncLifetime
 
         await File.AppendAllTextAsync(PathOf("authority.crt"), $"\n{next.Certificate.ExportCertificatePem()}");
 
-        await Eventually.TrueAsync("the certificate counts", async () => (int)(await new Caller(client).GetAsync("/v1/locks/ada.1")).Status == 200);
+        await Eventually.TrueAsync("the certificate counts", async () =>
+            (int)(await new Caller(client).GetAsync("/v1/locks/ada.1")).Status == 200
+        );
     }
 
     [Fact]
@@ -92,7 +101,9 @@ public sealed class ClientCertificateTests : IAsyncLifetime
         using EventReader events = await EventReader.OpenAsync(client, "/v1/locks/ada.quiet/events");
         Assert.Equal("resync", (await events.NextAsync()).Event);
 
-        Exception? end = await Record.ExceptionAsync(() => Eventually.CompletesAsync("the stream ends", events.TryNextAsync(), TimeSpan.FromMinutes(1)));
+        Exception? end = await Record.ExceptionAsync(() =>
+            Eventually.CompletesAsync("the stream ends", events.TryNextAsync(), TimeSpan.FromMinutes(1))
+        );
 
         Assert.IsNotType<TimeoutException>(end);
         (await new Caller(client).GetAsync("/v1/locks/ada.quiet")).ExpectProblem(401, "unauthenticated");
@@ -112,12 +123,16 @@ public sealed class ClientCertificateTests : IAsyncLifetime
         using X509Certificate2 second = below.IssueServer();
         CertificateAuthority.WritePem(second, PathOf("server.crt"), PathOf("server.key"));
         await File.AppendAllTextAsync(PathOf("server.crt"), $"\n{below.Certificate.ExportCertificatePem()}");
-        await Eventually.TrueAsync("the new certificate is shown", async () => await _authority.FindShownAsync(_address) == second.Thumbprint);
+        await Eventually.TrueAsync("the new certificate is shown", async () =>
+            await _authority.FindShownAsync(_address) == second.Thumbprint
+        );
 
         // A key that does not fit changes nothing.
         using X509Certificate2 third = _authority.IssueServer();
         CertificateAuthority.WritePem(third, PathOf("server.crt"), PathOf("other.key"));
-        await Eventually.TrueAsync("the log tells of it", () => _service.Log.Contains("server.crt cannot be used", StringComparison.Ordinal));
+        await Eventually.TrueAsync("the log tells of it", () =>
+            _service.Log.Contains("server.crt cannot be used", StringComparison.Ordinal)
+        );
         Assert.Equal(second.Thumbprint, await _authority.FindShownAsync(_address));
 
         Assert.NotEqual(first, second.Thumbprint);
@@ -148,7 +163,9 @@ public sealed class ClientCertificateTests : IAsyncLifetime
         var caller = new Caller(_service.Http, _issuer.HeaderFor("eve", TimeSpan.FromMinutes(10), "read *"));
 
         (await caller.GetAsync("/v1/locks/a")).Expect(200);
-        (await new Caller(_service.Http, stranger.HeaderFor("eve", TimeSpan.FromMinutes(10), "read *")).GetAsync("/v1/locks/a")).ExpectProblem(401, "unauthenticated");
+        (
+            await new Caller(_service.Http, stranger.HeaderFor("eve", TimeSpan.FromMinutes(10), "read *")).GetAsync("/v1/locks/a")
+        ).ExpectProblem(401, "unauthenticated");
     }
 
     private string PathOf(string name) => Path.Combine(_directory.FullName, name);
@@ -157,15 +174,28 @@ public sealed class ClientCertificateTests : IAsyncLifetime
     private void Say(string directory, params (string Name, string Permission)[] principals)
     {
         Directory.CreateDirectory(PathOf(directory));
-        File.WriteAllText(PathOf($"{directory}/keys.json"), JsonSerializer.Serialize(new
-        {
-            principals = principals.Select(one => new { name = one.Name, certificates = new[] { $"CN={one.Name}" }, permissions = new[] { one.Permission } }),
-        }));
+        File.WriteAllText(
+            PathOf($"{directory}/keys.json"),
+            JsonSerializer.Serialize(
+                new
+                {
+                    principals = principals.Select(one => new
+                    {
+                        name = one.Name,
+                        certificates = new[] { $"CN={one.Name}" },
+                        permissions = new[] { one.Permission },
+                    }),
+                }
+            )
+        );
     }
 
     private HttpClient ClientWith(X509Certificate2? certificate)
     {
-        var handler = new SocketsHttpHandler { SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = _authority.Trust() } };
+        var handler = new SocketsHttpHandler
+        {
+            SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = _authority.Trust() },
+        };
         if (certificate is not null)
         {
             handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate;

@@ -19,10 +19,14 @@ public sealed class CredentialTests(KeyedService service)
 
         TestKey latest = TestKey.New();
         service.Set("rotating", [old, latest], "use *");
-        await Eventually.TrueAsync("the new key counts", async () => (int)(await latest.CallerOf(service).PostAsync(path, null, request)).Status == 200);
+        await Eventually.TrueAsync("the new key counts", async () =>
+            (int)(await latest.CallerOf(service).PostAsync(path, null, request)).Status == 200
+        );
         (await old.CallerOf(service).PostAsync(path, null, request)).Expect(200);
         service.Set("rotating", [latest], "use *");
-        await Eventually.TrueAsync("the old key does not", async () => (int)(await old.CallerOf(service).PostAsync(path, null, request)).Status == 401);
+        await Eventually.TrueAsync("the old key does not", async () =>
+            (int)(await old.CallerOf(service).PostAsync(path, null, request)).Status == 401
+        );
 
         Assert.Equal(1, (await latest.CallerOf(service).PostAsync(path, null, request)).Expect(200).Number("value"));
     }
@@ -33,10 +37,25 @@ public sealed class CredentialTests(KeyedService service)
         TestKey[] keys = await service.AddAsync(("careful", ["use *"]), ("other", ["use *"]));
         string id = keys[0].Text.Split('.')[0];
 
-        foreach (string wrong in new[] { $"{id}.{keys[1].Text.Split('.')[1]}", $"{id}.", id, $"{keys[0].Text}x", keys[0].Text[..^1], $".{keys[0].Text}", ".." })
+        foreach (
+            string wrong in new[]
+            {
+                $"{id}.{keys[1].Text.Split('.')[1]}",
+                $"{id}.",
+                id,
+                $"{keys[0].Text}x",
+                keys[0].Text[..^1],
+                $".{keys[0].Text}",
+                "..",
+            }
+        )
         {
             Answer answer = await service.Nobody.GetAsync("/v1/locks/a", ("Authorization", $"Bearer {wrong}"));
-            Assert.Contains("invalid_token", answer.ExpectProblem(401, "unauthenticated").Headers["WWW-Authenticate"], StringComparison.Ordinal);
+            Assert.Contains(
+                "invalid_token",
+                answer.ExpectProblem(401, "unauthenticated").Headers["WWW-Authenticate"],
+                StringComparison.Ordinal
+            );
         }
 
         (await service.Nobody.GetAsync("/v1/locks/a", ("Authorization", $"bearer  {keys[0].Text}"))).Expect(200);
@@ -50,7 +69,11 @@ public sealed class CredentialTests(KeyedService service)
         service.Set("temporary", [key], "read *");
         await Eventually.TrueAsync("the key counts", async () => (int)(await key.CallerOf(service).GetAsync("/v1/locks/a")).Status == 200);
 
-        await Eventually.TrueAsync("it does not any more", async () => (int)(await key.CallerOf(service).GetAsync("/v1/locks/a")).Status == 401, TimeSpan.FromMinutes(1));
+        await Eventually.TrueAsync(
+            "it does not any more",
+            async () => (int)(await key.CallerOf(service).GetAsync("/v1/locks/a")).Status == 401,
+            TimeSpan.FromMinutes(1)
+        );
     }
 
     [Fact]
@@ -64,7 +87,9 @@ public sealed class CredentialTests(KeyedService service)
         Assert.Equal("resync", (await events.NextAsync()).Event);
 
         await File.WriteAllTextAsync(service.KeyFile, """{"principals":[{"name":"forgotten","permissions":["read *",null]}]}""");
-        await Eventually.TrueAsync("the log tells of it", () => service.Process.Log.Contains("keys.json cannot be used", StringComparison.Ordinal));
+        await Eventually.TrueAsync("the log tells of it", () =>
+            service.Process.Log.Contains("keys.json cannot be used", StringComparison.Ordinal)
+        );
 
         await Eventually.TrueAsync("the moment has come", () => TimeProvider.System.GetUtcNow() >= end, TimeSpan.FromMinutes(1));
         (await key.CallerOf(service).GetAsync("/v1/locks/a")).ExpectProblem(401, "unauthenticated");
@@ -110,7 +135,10 @@ public sealed class CredentialTests(KeyedService service)
     [Fact]
     public async Task A_token_of_the_issuer_counts_for_what_it_allows()
     {
-        var caller = new Caller(service.Process.Http, service.Issuer.HeaderFor("ada", TimeSpan.FromMinutes(10), "openid read use:locks/ada.* read counters/* read:rate-limits/*"));
+        var caller = new Caller(
+            service.Process.Http,
+            service.Issuer.HeaderFor("ada", TimeSpan.FromMinutes(10), "openid read use:locks/ada.* read counters/* read:rate-limits/*")
+        );
 
         (await caller.PostAsync($"/v1/locks/ada.{Guid.NewGuid():n}/acquire")).Expect(200);
         (await caller.GetAsync("/v1/counters")).Expect(200);
@@ -143,7 +171,9 @@ public sealed class CredentialTests(KeyedService service)
         using EventReader events = await EventReader.OpenAsync(service.Process.Http, "/v1/locks/quiet/events", header);
         Assert.Equal("resync", (await events.NextAsync()).Event);
 
-        Exception? end = await Record.ExceptionAsync(() => Eventually.CompletesAsync("the stream ends", events.TryNextAsync(), TimeSpan.FromMinutes(1)));
+        Exception? end = await Record.ExceptionAsync(() =>
+            Eventually.CompletesAsync("the stream ends", events.TryNextAsync(), TimeSpan.FromMinutes(1))
+        );
 
         Assert.IsNotType<TimeoutException>(end);
     }
@@ -155,7 +185,9 @@ public sealed class CredentialTests(KeyedService service)
         (string Name, string Value) token = service.Issuer.HeaderFor("ada", TimeSpan.FromMinutes(-1), "admin *");
         Caller caller = key.CallerOf(service);
         string name = Guid.NewGuid().ToString("n");
-        string lease = (await caller.PostAsync($"/v1/locks/{name}/acquire", null, ("Idempotency-Key", "discreet"))).Expect(200).Text("leaseId");
+        string lease = (await caller.PostAsync($"/v1/locks/{name}/acquire", null, ("Idempotency-Key", "discreet")))
+            .Expect(200)
+            .Text("leaseId");
         (await caller.GetAsync($"/v1/leases/{lease}")).Expect(200);
         (await caller.PostAsync($"/v1/leases/{lease}")).Expect(405);
         (await caller.GetAsync($"/v1/leases/{lease}/nothing")).Expect(404);

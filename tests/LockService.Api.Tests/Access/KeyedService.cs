@@ -26,12 +26,24 @@ public sealed class KeyedService : IAsyncLifetime
         TestKey first = Add("first", "admin *");
         await File.WriteAllTextAsync(PathOf("issuer.json"), Issuer.KeySet);
         Process = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly, "", $"--LockService:DataDirectory={PathOf("data")}", "--LockService:StoreDeadlineMs=20000", $"--LockService:KeyFile={KeyFile}",
-            $"--LockService:TokenKeyFile={PathOf("issuer.json")}", $"--LockService:TokenIssuer={TokenIssuer.Name}", $"--LockService:TokenAudience={TokenIssuer.Audience}",
-            "--Logging:LogLevel:Default=Trace", "--Logging:LogLevel:Microsoft=Trace", "--Logging:LogLevel:Microsoft.AspNetCore=Trace",
-            "--Logging:Console:LogLevel:Default=Trace", "--Logging:Console:LogLevel:Microsoft.AspNetCore.Routing=Trace");
+            ServiceProcess.BuiltAssembly,
+            "",
+            $"--LockService:DataDirectory={PathOf("data")}",
+            "--LockService:StoreDeadlineMs=20000",
+            $"--LockService:KeyFile={KeyFile}",
+            $"--LockService:TokenKeyFile={PathOf("issuer.json")}",
+            $"--LockService:TokenIssuer={TokenIssuer.Name}",
+            $"--LockService:TokenAudience={TokenIssuer.Audience}",
+            "--Logging:LogLevel:Default=Trace",
+            "--Logging:LogLevel:Microsoft=Trace",
+            "--Logging:LogLevel:Microsoft.AspNetCore=Trace",
+            "--Logging:Console:LogLevel:Default=Trace",
+            "--Logging:Console:LogLevel:Microsoft.AspNetCore.Routing=Trace"
+        );
         await Process.ReadyAsync();
-        await Eventually.TrueAsync("a change is made", async () => (await first.CallerOf(this).PostAsync("/v1/counters/first/increment")).Status == System.Net.HttpStatusCode.OK);
+        await Eventually.TrueAsync("a change is made", async () =>
+            (await first.CallerOf(this).PostAsync("/v1/counters/first/increment")).Status == System.Net.HttpStatusCode.OK
+        );
     }
 
     public async Task DisposeAsync()
@@ -45,16 +57,24 @@ public sealed class KeyedService : IAsyncLifetime
     internal async Task<TestKey[]> AddAsync(params (string Name, string[] Permissions)[] principals)
     {
         TestKey[] keys = [.. principals.Select(one => Add(one.Name, one.Permissions))];
-        await Eventually.TrueAsync("the service knows the new keys", async () => (await keys[^1].CallerOf(this).GetAsync("/v2")).Status == System.Net.HttpStatusCode.NotFound);
+        await Eventually.TrueAsync("the service knows the new keys", async () =>
+            (await keys[^1].CallerOf(this).GetAsync("/v2")).Status == System.Net.HttpStatusCode.NotFound
+        );
         return keys;
     }
 
-    internal async Task<Caller> AddAsync(string name, params string[] permissions) => (await AddAsync((name, permissions)))[0].CallerOf(this);
+    internal async Task<Caller> AddAsync(string name, params string[] permissions) =>
+        (await AddAsync((name, permissions)))[0].CallerOf(this);
 
     /// <summary>Writes what the file says of a principal; nothing for one without keys.</summary>
     internal void Set(string name, IEnumerable<TestKey> keys, params string[] permissions)
     {
-        _principals[name] = new { name, permissions, keys = keys.Select(key => key.Entry) };
+        _principals[name] = new
+        {
+            name,
+            permissions,
+            keys = keys.Select(key => key.Entry),
+        };
         Write(_principals.Values);
     }
 
@@ -83,7 +103,17 @@ internal sealed record TestKey(string Text, object Entry)
         string id = Guid.NewGuid().ToString("n");
         string secret = System.Buffers.Text.Base64Url.EncodeToString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32));
         string sha256 = Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.ASCII.GetBytes(secret)));
-        return new TestKey($"{id}.{secret}", expires is null ? new { id, sha256 } : new { id, sha256, expires });
+        return new TestKey(
+            $"{id}.{secret}",
+            expires is null
+                ? new { id, sha256 }
+                : new
+                {
+                    id,
+                    sha256,
+                    expires,
+                }
+        );
     }
 
     internal (string Name, string Value) Header => ("Authorization", $"Bearer {Text}");

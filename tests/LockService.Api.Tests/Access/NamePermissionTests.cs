@@ -41,7 +41,11 @@ public sealed class NamePermissionTests(KeyedService service)
             ? JsonSerializer.Serialize(new { leaseIds = new[] { lease } })
             : JsonSerializer.Serialize(new { leaseId = lease });
 
-        Answer refused = await caller.SendAsync(new HttpMethod(method), path.Replace("{leaseId}", lease, StringComparison.Ordinal), method == "GET" ? null : body);
+        Answer refused = await caller.SendAsync(
+            new HttpMethod(method),
+            path.Replace("{leaseId}", lease, StringComparison.Ordinal),
+            method == "GET" ? null : body
+        );
 
         Assert.EndsWith($"locks/{name}", refused.ExpectProblem(403, "forbidden").Text("missing"), StringComparison.Ordinal);
         (await owner.PostAsync($"/v1/locks/{name}/release", JsonSerializer.Serialize(new { leaseId = lease }))).Expect(204);
@@ -54,7 +58,10 @@ public sealed class NamePermissionTests(KeyedService service)
         Caller caller = await service.AddAsync("team", $"use counters/{top}/équipe/*");
 
         (await caller.PostAsync($"/v1/counters/{top}%2F%C3%A9quipe%2fa/increment")).Expect(200);
-        Assert.Equal($"use counters/{top}/other", (await caller.PostAsync($"/v1/counters/{top}%2Fother/increment")).ExpectProblem(403, "forbidden").Text("missing"));
+        Assert.Equal(
+            $"use counters/{top}/other",
+            (await caller.PostAsync($"/v1/counters/{top}%2Fother/increment")).ExpectProblem(403, "forbidden").Text("missing")
+        );
         (await caller.PostAsync($"/v1/counters/{top}%2F%C3%A9quipe/increment")).ExpectProblem(403, "forbidden");
         (await caller.PostAsync($"/v1/counters/{top}%2F%C3%A9quipe%2F..%2Fb/increment")).ExpectProblem(400, "invalid-request");
         (await caller.PostAsync($"/v1/counters/{top}%252F%C3%A9quipe%252Fa/increment")).ExpectProblem(403, "forbidden");
@@ -89,7 +96,14 @@ public sealed class NamePermissionTests(KeyedService service)
             (await owner.PostAsync($"/v1/counters/{group}.{name}/increment")).Expect(200);
         }
 
-        Caller reader = await service.AddAsync("reader", $"read counters/{group}.d*", $"use counters/{group}.b*", $"read counters/{group}.b2", $"read */{group}.c", "read locks/*");
+        Caller reader = await service.AddAsync(
+            "reader",
+            $"read counters/{group}.d*",
+            $"use counters/{group}.b*",
+            $"read counters/{group}.b2",
+            $"read */{group}.c",
+            "read locks/*"
+        );
         var pages = new List<string>();
         string? next = "";
         while (next is not null)
@@ -111,7 +125,10 @@ public sealed class NamePermissionTests(KeyedService service)
         Caller owner = await service.AddAsync("owner", "admin *");
         Caller reader = await service.AddAsync("reader", $"read barriers/{group}.b*");
         string[] names = [$"{group}.a", $"{group}.b"];
-        Task<Answer>[] waiting = [.. names.Select(name => owner.PostAsync($"/v1/barriers/{name}/arrive", """{"participant":"p","parties":2,"waitMs":600000}"""))];
+        Task<Answer>[] waiting =
+        [
+            .. names.Select(name => owner.PostAsync($"/v1/barriers/{name}/arrive", """{"participant":"p","parties":2,"waitMs":600000}""")),
+        ];
         await Eventually.TrueAsync("both wait", async () => (await ListAsync(owner)).Length == 2);
 
         string[] seen = await ListAsync(reader);
@@ -125,7 +142,11 @@ public sealed class NamePermissionTests(KeyedService service)
         Assert.All(await Task.WhenAll(waiting), answer => answer.Expect(409));
 
         async Task<string[]> ListAsync(Caller caller) =>
-            [.. (await caller.GetAsync($"/v1/barriers?prefix={group}")).Expect(200).Json["items"]!.AsArray().Select(item => (string)item!["name"]!)];
+            [
+                .. (await caller.GetAsync($"/v1/barriers?prefix={group}")).Expect(200).Json["items"]!
+                    .AsArray()
+                    .Select(item => (string)item!["name"]!),
+            ];
     }
 
     [Fact]
@@ -148,7 +169,10 @@ public sealed class NamePermissionTests(KeyedService service)
 
         ReceivedEvent removed = await events.NextAsync();
         Assert.Equal($"{group}.open", (string)Assert.Single(present.Data["items"]!.AsArray())!["key"]!);
-        Assert.Equal([("set", $"{group}.open"), ("removed", $"{group}.open")], [(set.Event, (string)set.Data["key"]!), (removed.Event, (string)removed.Data["key"]!)]);
+        Assert.Equal(
+            [("set", $"{group}.open"), ("removed", $"{group}.open")],
+            [(set.Event, (string)set.Data["key"]!), (removed.Event, (string)removed.Data["key"]!)]
+        );
 
         async Task PutAllAsync(int status)
         {
@@ -170,10 +194,15 @@ public sealed class NamePermissionTests(KeyedService service)
             (await owner.PostAsync($"/v1/locks/{name}/acquire", """{"owner":"holder"}""")).Expect(200);
         }
 
-        Task<Answer>[] waiting = [.. names.Select(name => owner.PostAsync($"/v1/locks/{name}/acquire", """{"owner":"waiter","waitMs":600000}"""))];
+        Task<Answer>[] waiting =
+        [
+            .. names.Select(name => owner.PostAsync($"/v1/locks/{name}/acquire", """{"owner":"waiter","waitMs":600000}""")),
+        ];
         Caller reader = await service.AddAsync("reader", $"read locks/{group}.b");
         Answer seen = null!;
-        await Eventually.TrueAsync("the wait is shown", async () => (seen = await reader.GetAsync("/v1/waits")).Expect(200).Json["items"]!.AsArray().Count > 0);
+        await Eventually.TrueAsync("the wait is shown", async () =>
+            (seen = await reader.GetAsync("/v1/waits")).Expect(200).Json["items"]!.AsArray().Count > 0
+        );
 
         JsonNode wait = Assert.Single(seen.Json["items"]!.AsArray())!;
         Assert.Equal(["lock", "waiter", "blocker", "holds", "waitingMs"], wait.AsObject().Select(member => member.Key));
@@ -199,11 +228,17 @@ public sealed class NamePermissionTests(KeyedService service)
         Caller admin = await service.AddAsync("owner", "admin *");
         string own = $"{group}.own";
         string secret = $"{group}.secret";
-        Caller caller = await service.AddAsync("caller", $"use locks/{own}", mayReadAll ? $"read locks/{secret}" : $"read counters/{secret}");
+        Caller caller = await service.AddAsync(
+            "caller",
+            $"use locks/{own}",
+            mayReadAll ? $"read locks/{secret}" : $"read counters/{secret}"
+        );
         (await admin.PostAsync($"/v1/locks/{secret}/acquire", """{"owner":"ann"}""")).Expect(200);
         (await admin.PostAsync($"/v1/locks/{own}/acquire", """{"owner":"bob"}""")).Expect(200);
         Task<Answer> waiting = admin.PostAsync($"/v1/locks/{secret}/acquire", """{"owner":"bob","waitMs":600000}""");
-        await Eventually.TrueAsync("bob waits", async () => (int)(await admin.GetAsync($"/v1/locks/{secret}")).Expect(200).Json["queueLength"]! == 1);
+        await Eventually.TrueAsync("bob waits", async () =>
+            (int)(await admin.GetAsync($"/v1/locks/{secret}")).Expect(200).Json["queueLength"]! == 1
+        );
 
         // A look at who waits is used again for a moment: one from before bob came tells nobody.
         Answer refused = null!;
@@ -220,9 +255,12 @@ public sealed class NamePermissionTests(KeyedService service)
 
         (await waiting).Expect(200);
 
-        async Task<Answer> AcquireAsync(Caller one) => (path == "locks"
-            ? await one.PostAsync($"/v1/locks/{own}/acquire", """{"owner":"ann","waitMs":20}""")
-            : await one.PostAsync("/v1/multilocks/acquire", $$"""{"locks":[{"name":"{{own}}"}],"owner":"ann","waitMs":20}""")).Expect(409);
+        async Task<Answer> AcquireAsync(Caller one) =>
+            (
+                path == "locks"
+                    ? await one.PostAsync($"/v1/locks/{own}/acquire", """{"owner":"ann","waitMs":20}""")
+                    : await one.PostAsync("/v1/multilocks/acquire", $$"""{"locks":[{"name":"{{own}}"}],"owner":"ann","waitMs":20}""")
+            ).Expect(409);
     }
 
     [Fact]

@@ -26,9 +26,14 @@ public sealed class ReadableProofTests(KeyedService service)
         Answer write = await bob.PostAsync($"{path}?ID={id}", "{}");
         Answer unlock = await bob.SendAsync(s_unlock, path, $$"""{"ID":"{{id}}"}""");
 
-        Assert.All([write, unlock], refused => Assert.Equal($"admin locks/terraform:{_name}", refused.ExpectProblem(403, "forbidden").Text("missing")));
+        Assert.All([write, unlock], refused =>
+            Assert.Equal($"admin locks/terraform:{_name}", refused.ExpectProblem(403, "forbidden").Text("missing"))
+        );
         Assert.Equal("ann", (await ann.PostAsync($"{path}?ID=a", "{}")).Expect(200).Text("modifiedBy"));
-        Assert.Equal("lock a of ann@pc", (await ann.GetAsync($"/v1/config/terraform:{_name}/history")).Expect(200).Json["items"]![0]!["comment"]!.ToString());
+        Assert.Equal(
+            "lock a of ann@pc",
+            (await ann.GetAsync($"/v1/config/terraform:{_name}/history")).Expect(200).Json["items"]![0]!["comment"]!.ToString()
+        );
         Assert.Equal("admin", (await admin.PostAsync($"{path}?ID=a", "[]")).Expect(200).Text("modifiedBy"));
         (await admin.SendAsync(s_unlock, path, """{"ID":"a"}""")).Expect(200);
         (await bob.SendAsync(s_lock, path, """{"ID":"b"}""")).Expect(200);
@@ -72,7 +77,9 @@ public sealed class ReadableProofTests(KeyedService service)
         string arrive = $"/v1/barriers/{_name}/arrive";
         (Caller ann, Caller bob, _) = await CallersAsync($"use barriers/{_name}");
         Task<Answer> waiting = ann.PostAsync(arrive, """{"participant":"a","parties":2,"data":1,"waitMs":600000}""");
-        await Eventually.TrueAsync("ann waits", async () => (await ann.GetAsync($"/v1/barriers/{_name}")).Expect(200).Json["participants"]!.AsArray().Count == 1);
+        await Eventually.TrueAsync("ann waits", async () =>
+            (await ann.GetAsync($"/v1/barriers/{_name}")).Expect(200).Json["participants"]!.AsArray().Count == 1
+        );
 
         (await bob.PostAsync(arrive, """{"participant":"a","parties":2,"data":2,"waitMs":600000}""")).ExpectProblem(409, "name-taken");
 
@@ -90,7 +97,9 @@ public sealed class ReadableProofTests(KeyedService service)
         foreach ((int i, Caller caller) in new[] { bob, ann }.Index())
         {
             waiting[i] = caller.PostAsync($"{election}/campaign", """{"candidate":"next","waitMs":600000}""");
-            await Eventually.TrueAsync("it stands", async () => (await ann.GetAsync(election)).Expect(200).Json["candidates"]!.AsArray().Count == i + 1);
+            await Eventually.TrueAsync("it stands", async () =>
+                (await ann.GetAsync(election)).Expect(200).Json["candidates"]!.AsArray().Count == i + 1
+            );
         }
 
         (await ann.PostAsync($"{election}/resign", $$"""{"leaseId":"{{lease}}","successor":"next"}""")).Expect(204);

@@ -37,9 +37,11 @@ public sealed class RoutePermissionTests(KeyedService service)
             string verb = missing.Split(' ')[0];
             string[] resource = missing.Split(' ')[1].Split('/');
             string lower = verb == "read" ? $"admin {resource[0]}x/*" : $"{s_verbs[s_verbs.IndexOf(verb) - 1]} *";
-            principals.AddRange(
-            [
-                ($"right{i}", [missing]), ($"verb{i}", [lower]), ($"kind{i}", [$"admin other/{resource[1]}", "admin other/*"]), ($"name{i}", [$"admin {resource[0]}/elsewhere.*"]),
+            principals.AddRange([
+                ($"right{i}", [missing]),
+                ($"verb{i}", [lower]),
+                ($"kind{i}", [$"admin other/{resource[1]}", "admin other/*"]),
+                ($"name{i}", [$"admin {resource[0]}/elsewhere.*"]),
             ]);
         }
 
@@ -50,7 +52,10 @@ public sealed class RoutePermissionTests(KeyedService service)
             Caller[] callers = [.. keys[(4 * i)..(4 * (i + 1))].Select(key => key.CallerOf(service))];
             Answer allowed = await call.SendAsync(callers[0]);
             var granted = new List<string> { principals[4 * i].Item2[0] };
-            while (call.Route is "/v1/transactions" or "/terraform/{name}" or "/v1/schedules/{name}" && allowed.Status == HttpStatusCode.Forbidden)
+            while (
+                call.Route is "/v1/transactions" or "/terraform/{name}" or "/v1/schedules/{name}"
+                && allowed.Status == HttpStatusCode.Forbidden
+            )
             {
                 // It names several things, and needs a permission for each.
                 granted.Add(allowed.Text("missing"));
@@ -155,15 +160,16 @@ public sealed class RoutePermissionTests(KeyedService service)
         return
         [
             .. from path in document["paths"]!.AsObject()
-               from operation in path.Value!.AsObject()
-               where operation.Value!["responses"]!.AsObject().ContainsKey("401")
-               select new Call(
-                   new HttpMethod(operation.Key.ToUpperInvariant()),
-                   path.Key,
-                   path.Key.Replace("{leaseId}", lease, StringComparison.Ordinal).Replace("{name}", "example", StringComparison.Ordinal),
-                   path.Key.StartsWith("/v1/leases/re", StringComparison.Ordinal)
-                       ? JsonSerializer.Serialize(new { leaseIds = new[] { lease } })
-                       : operation.Value["requestBody"]?["content"]!["application/json"]!["example"]!.ToJsonString()),
+            from operation in path.Value!.AsObject()
+            where operation.Value!["responses"]!.AsObject().ContainsKey("401")
+            select new Call(
+                new HttpMethod(operation.Key.ToUpperInvariant()),
+                path.Key,
+                path.Key.Replace("{leaseId}", lease, StringComparison.Ordinal).Replace("{name}", "example", StringComparison.Ordinal),
+                path.Key.StartsWith("/v1/leases/re", StringComparison.Ordinal)
+                    ? JsonSerializer.Serialize(new { leaseIds = new[] { lease } })
+                    : operation.Value["requestBody"]?["content"]!["application/json"]!["example"]!.ToJsonString()
+            ),
         ];
     }
 
@@ -174,7 +180,9 @@ public sealed class RoutePermissionTests(KeyedService service)
         internal bool IsList => Method == HttpMethod.Get && Route.Count('/') == 2 && !HasName && Route is not ("/v1/status" or "/v1/audit");
 
         /// <summary>Whether it is about something that has a name of its own, be it in the body.</summary>
-        internal bool HasName => Route.Contains('{', StringComparison.Ordinal) || Route is "/v1/leases/renew" or "/v1/leases/release" or "/v1/multilocks/acquire";
+        internal bool HasName =>
+            Route.Contains('{', StringComparison.Ordinal)
+            || Route is "/v1/leases/renew" or "/v1/leases/release" or "/v1/multilocks/acquire";
 
         internal Task<Answer> SendAsync(Caller caller) => caller.SendAsync(Method, Path, Body);
     }

@@ -21,7 +21,10 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
 
         Assert.Equal(["name", "generation", "parties", "participants"], last.Json.Select(member => member.Key));
         Assert.Equal((_name, 2), (last.Text("name"), last.Number("parties")));
-        Assert.Equal("""[{"participant":"w-1","data":{"at":[1,null]}},{"participant":"w-2","data":null}]""", last.Json["participants"]!.ToJsonString());
+        Assert.Equal(
+            """[{"participant":"w-1","data":{"at":[1,null]}},{"participant":"w-2","data":null}]""",
+            last.Json["participants"]!.ToJsonString()
+        );
         Assert.Equal(last.Body, (await Eventually.CompletesAsync("the first one is answered", first)).Expect(200).Body);
     }
 
@@ -37,7 +40,10 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
         (await fixture.Caller.SendAsync(HttpMethod.Delete, Barrier, null)).Expect(204);
 
         Assert.Equal($$"""{"name":"{{_name}}","generation":null,"parties":null,"participants":[]}""", idle.ToJsonString());
-        Assert.Equal($$"""{"name":"{{_name}}","generation":null,"parties":3,"participants":[{"participant":"w-1","data":1}]}""", state.Expect(200).Body);
+        Assert.Equal(
+            $$"""{"name":"{{_name}}","generation":null,"parties":3,"participants":[{"participant":"w-1","data":1}]}""",
+            state.Expect(200).Body
+        );
         Assert.Equal($$"""{"items":[{"name":"{{_name}}","parties":3,"arrived":["w-1"]}],"next":null}""", list.Expect(200).Body);
         (await Eventually.CompletesAsync("it is sent away", waiting)).ExpectProblem(409, "barrier-incomplete");
         (await fixture.Caller.SendAsync(HttpMethod.Delete, Barrier, null)).Expect(204);
@@ -52,7 +58,10 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
         (await fixture.Caller.PostAsync($"{Barrier}/open?reason=the%20third%20one%20is%20off", null)).Expect(204);
 
         Answer through = (await Eventually.CompletesAsync("it is let through", waiting)).Expect(200);
-        Assert.Equal((1, """[{"participant":"w-1","data":null}]"""), (through.Number("parties"), through.Json["participants"]!.ToJsonString()));
+        Assert.Equal(
+            (1, """[{"participant":"w-1","data":null}]"""),
+            (through.Number("parties"), through.Json["participants"]!.ToJsonString())
+        );
         (await fixture.Caller.PostAsync($"{Barrier}/open", null)).Expect(204);
         (await fixture.Caller.PostAsync($"{Barrier}/open?reason=", null)).ExpectProblem(400, "invalid-request");
     }
@@ -129,13 +138,17 @@ public sealed class BarrierEndpointTests(ServiceFixture fixture)
     [InlineData(1000, 132, 400)]
     public async Task The_more_participants_there_are_the_less_each_may_bring(int parties, int bytes, int status)
     {
-        Answer answer = await ArriveAsync($$"""{"participant":"a","parties":{{parties}},"waitMs":0,"data":"{{new string('x', bytes - 2)}}"}""");
+        Answer answer = await ArriveAsync(
+            $$"""{"participant":"a","parties":{{parties}},"waitMs":0,"data":"{{new string('x', bytes - 2)}}"}"""
+        );
 
         answer.ExpectProblem(status == 0 ? 409 : status, status == 0 ? "barrier-incomplete" : "invalid-request");
     }
 
     private Task<Answer> ArriveAsync(string? body) => fixture.Caller.PostAsync($"{Barrier}/arrive", body);
 
-    private Task ThereAsync(int count) => Eventually.TrueAsync(
-        $"{count} are there", async () => (await fixture.Caller.GetAsync(Barrier)).Json["participants"]!.AsArray().Count == count);
+    private Task ThereAsync(int count) =>
+        Eventually.TrueAsync($"{count} are there", async () =>
+            (await fixture.Caller.GetAsync(Barrier)).Json["participants"]!.AsArray().Count == count
+        );
 }

@@ -20,7 +20,9 @@ public sealed class ConfigBodyTests(ServiceFixture fixture)
         (await PutAsync(_name, body, declared)).EnsureSuccessStatusCode();
 
         JsonNode item = (await fixture.Caller.GetAsync($"/v1/config?values=true&prefix={_name}")).Expect(200).Json["items"]![0]!;
-        Answer read = (await fixture.Caller.PostAsync("/v1/transactions", $$"""{"then":[{"read":{"config":"{{_name}}" } }]}""")).Expect(200);
+        Answer read = (await fixture.Caller.PostAsync("/v1/transactions", $$"""{"then":[{"read":{"config":"{{_name}}" } }]}""")).Expect(
+            200
+        );
 
         Assert.Equal((type, Convert.ToBase64String(body)), ((string)item["contentType"]!, (string)item["base64"]!));
         Assert.Equal(Convert.ToBase64String(body), (string)read.Json["results"]![0]!["base64"]!);

@@ -23,7 +23,10 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
         Assert.Equal(old, known.Headers["ETag"]);
         (await fixture.Caller.GetAsync($"{_path}?version=2", ("If-None-Match", old))).Expect(200);
         (await fixture.Caller.GetAsync(_path, ("If-None-Match", old))).Expect(200);
-        (await fixture.Caller.SendAsync(HttpMethod.Put, _path, "an edit of the old one", ("If-Match", old))).ExpectProblem(412, "precondition-failed");
+        (await fixture.Caller.SendAsync(HttpMethod.Put, _path, "an edit of the old one", ("If-Match", old))).ExpectProblem(
+            412,
+            "precondition-failed"
+        );
         await PutAsync("newer");
         Assert.Equal(old, (await fixture.Caller.GetAsync($"{_path}?version=1")).Expect(200).Headers["ETag"]);
     }
@@ -79,7 +82,8 @@ public sealed class ConfigConditionTests(ServiceFixture fixture)
         (await RollBackAsync(("If-Match", second))).Expect(200);
         Assert.Equal("1", (await fixture.Caller.GetAsync(_path)).Expect(200).Body);
 
-        Task<Answer> RollBackAsync((string, string) condition) => fixture.Caller.PostAsync($"{_path}/rollback", """{"version":1}""", condition);
+        Task<Answer> RollBackAsync((string, string) condition) =>
+            fixture.Caller.PostAsync($"{_path}/rollback", """{"version":1}""", condition);
     }
 
     [Fact]

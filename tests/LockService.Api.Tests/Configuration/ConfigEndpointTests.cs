@@ -17,8 +17,14 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
         Answer created = (await PutAsync("""{ "a":1 }""", "?comment=first")).Expect(201);
         Answer changed = (await PutAsync("<a/>", "", ("Content-Type", "text/xml; charset=utf-8"))).Expect(200);
 
-        Assert.Equal(["key", "version", "size", "contentType", "modifiedAt", "modifiedBy", "comment"], created.Json.Select(member => member.Key));
-        Assert.Equal((_name, 1, 9, "application/json", "first"), (created.Text("key"), created.Number("version"), created.Number("size"), created.Text("contentType"), created.Text("comment")));
+        Assert.Equal(
+            ["key", "version", "size", "contentType", "modifiedAt", "modifiedBy", "comment"],
+            created.Json.Select(member => member.Key)
+        );
+        Assert.Equal(
+            (_name, 1, 9, "application/json", "first"),
+            (created.Text("key"), created.Number("version"), created.Number("size"), created.Text("contentType"), created.Text("comment"))
+        );
         Assert.NotEqual(created.Headers["ETag"], changed.Headers["ETag"]);
         Answer got = (await fixture.Caller.GetAsync(Path)).Expect(200);
         Assert.Equal(("<a/>", "text/xml; charset=utf-8", "2"), (got.Body, got.Headers["Content-Type"], got.Headers["X-Config-Version"]));
@@ -181,16 +187,28 @@ public sealed class ConfigEndpointTests(ServiceFixture fixture)
     [InlineData("?version=0")]
     [InlineData("?waitMs=-1")]
     [InlineData("?vesion=1")]
-    public async Task A_bad_query_is_refused(string query) => (await fixture.Caller.GetAsync(Path + query)).ExpectProblem(400, "invalid-request");
+    public async Task A_bad_query_is_refused(string query) =>
+        (await fixture.Caller.GetAsync(Path + query)).ExpectProblem(400, "invalid-request");
 
     [Theory]
     [InlineData("values=true")]
     [InlineData("limit=1")]
     [InlineData("after=a")]
     public async Task Who_follows_is_not_given_less_than_he_asks_for(string query) =>
-        (await fixture.Caller.GetAsync($"/v1/config?prefix={_name}&{query}", ("Accept", "text/event-stream"))).ExpectProblem(400, "invalid-request");
+        (await fixture.Caller.GetAsync($"/v1/config?prefix={_name}&{query}", ("Accept", "text/event-stream"))).ExpectProblem(
+            400,
+            "invalid-request"
+        );
 
     /// <summary>Without a content type, as curl -T does, unless a header names one.</summary>
-    private Task<Answer> PutAsync(string body, string query = "", params (string Name, string Value)[] headers) => fixture.Caller.SendAsync(
-        HttpMethod.Put, Path + query, body, [.. headers, .. Array.Exists(headers, one => one.Name == "Content-Type") ? (IEnumerable<(string, string)>)[] : [("Content-Type", "")]]);
+    private Task<Answer> PutAsync(string body, string query = "", params (string Name, string Value)[] headers) =>
+        fixture.Caller.SendAsync(
+            HttpMethod.Put,
+            Path + query,
+            body,
+            [
+                .. headers,
+                .. Array.Exists(headers, one => one.Name == "Content-Type") ? (IEnumerable<(string, string)>)[] : [("Content-Type", "")],
+            ]
+        );
 }

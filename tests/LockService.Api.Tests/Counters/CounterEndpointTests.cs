@@ -73,11 +73,21 @@ public class CounterEndpointTests(ServiceFixture fixture)
         string tag = (await PutAsync("""{"value":5}""")).Expect(200).Headers["ETag"];
 
         Answer same = await fixture.Caller.SendAsync(HttpMethod.Get, $"{_counter}?waitMs=10", null, ("If-None-Match", tag));
-        Task<Answer> waiting = fixture.Caller.SendAsync(HttpMethod.Get, $"{_counter}?atLeast=5&waitMs=600000", null, ("If-None-Match", tag));
+        Task<Answer> waiting = fixture.Caller.SendAsync(
+            HttpMethod.Get,
+            $"{_counter}?atLeast=5&waitMs=600000",
+            null,
+            ("If-None-Match", tag)
+        );
         await IncrementAsync("""{"by":-1}""");
         await IncrementAsync("""{"by":2}""");
         Answer next = await waiting;
-        Task<Answer> following = fixture.Caller.SendAsync(HttpMethod.Get, $"{_counter}?waitMs=600000", null, ("If-None-Match", next.Expect(200).Headers["ETag"]));
+        Task<Answer> following = fixture.Caller.SendAsync(
+            HttpMethod.Get,
+            $"{_counter}?waitMs=600000",
+            null,
+            ("If-None-Match", next.Expect(200).Headers["ETag"])
+        );
         await DeleteAsync();
 
         Assert.Empty(same.Expect(304).Body);
@@ -147,7 +157,10 @@ public class CounterEndpointTests(ServiceFixture fixture)
     {
         Answer created = await PutAsync("""{"value":5}""");
 
-        (await PutAsync("""{"value":6}""", ("If-Match", string.Format(null, tag, created.Headers["ETag"])))).ExpectProblem(412, "precondition-failed");
+        (await PutAsync("""{"value":6}""", ("If-Match", string.Format(null, tag, created.Headers["ETag"])))).ExpectProblem(
+            412,
+            "precondition-failed"
+        );
     }
 
     [Theory]
@@ -169,7 +182,9 @@ public class CounterEndpointTests(ServiceFixture fixture)
 
     [Fact]
     public async Task Conditions_that_cannot_both_hold_are_refused() =>
-        (await PutAsync("""{"value":6}""", ("If-Match", "\"1\""), ("If-None-Match", "*"))).ExpectProblem(400, "invalid-request").ExpectErrors("If-None-Match");
+        (await PutAsync("""{"value":6}""", ("If-Match", "\"1\""), ("If-None-Match", "*")))
+            .ExpectProblem(400, "invalid-request")
+            .ExpectErrors("If-None-Match");
 
     [Theory]
     [InlineData(null)]

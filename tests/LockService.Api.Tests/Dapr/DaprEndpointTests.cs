@@ -61,7 +61,11 @@ public sealed class DaprEndpointTests(ServiceFixture fixture)
         (await fixture.Caller.PostAsync("/v1.0-alpha1/lock/store", body)).ExpectProblem(400, "invalid-request").ExpectErrors(member);
 
     private Task<Answer> LockAsync(string owner, params (string, string)[] headers) =>
-        fixture.Caller.PostAsync("/v1.0-alpha1/lock/store", $$"""{"resourceId":"{{_resource}}","lockOwner":"{{owner}}","expiryInSeconds":600}""", headers);
+        fixture.Caller.PostAsync(
+            "/v1.0-alpha1/lock/store",
+            $$"""{"resourceId":"{{_resource}}","lockOwner":"{{owner}}","expiryInSeconds":600}""",
+            headers
+        );
 
     private Task<Answer> UnlockAsync(string owner, params (string, string)[] headers) =>
         fixture.Caller.PostAsync("/v1.0-alpha1/unlock/store", $$"""{"resourceId":"{{_resource}}","lockOwner":"{{owner}}"}""", headers);
@@ -79,7 +83,10 @@ public sealed class DaprAccessTests(KeyedService service)
 
         (await caller.PostAsync("/v1.0-alpha1/lock/store", """{"resourceId":"mine.a","lockOwner":"x","expiryInSeconds":60}""")).Expect(200);
 
-        Answer refused = await caller.PostAsync("/v1.0-alpha1/lock/store", """{"resourceId":"other","lockOwner":"x","expiryInSeconds":60}""");
+        Answer refused = await caller.PostAsync(
+            "/v1.0-alpha1/lock/store",
+            """{"resourceId":"other","lockOwner":"x","expiryInSeconds":60}"""
+        );
         Assert.Equal("use locks/store:other", refused.ExpectProblem(403, "forbidden").Text("missing"));
         (await caller.GetAsync("/v1/locks/store:mine.a")).ExpectProblem(401, "unauthenticated");
     }

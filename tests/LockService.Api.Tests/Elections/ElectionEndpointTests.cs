@@ -17,7 +17,8 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
 
         Assert.Equal(
             ["name", "candidate", "value", "term", "leaseId", "fencingToken", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"],
-            elected.Json.Select(member => member.Key));
+            elected.Json.Select(member => member.Key)
+        );
         Assert.Equal(elected.Number("term"), elected.Number("fencingToken"));
         Assert.Equal(45_000, elected.Number("ttlMs"));
         Answer state = (await fixture.Caller.GetAsync(_election)).Expect(200);
@@ -37,7 +38,10 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
         string again = $$"""{"candidate":"node-3","value":2,"leaseId":"{{elected.Text("leaseId")}}"}""";
         Answer leading = (await PostAsync("campaign", again)).Expect(200);
 
-        Assert.Equal((elected.Number("term"), elected.Text("leaseId"), 2), (leading.Number("term"), leading.Text("leaseId"), leading.Number("value")));
+        Assert.Equal(
+            (elected.Number("term"), elected.Text("leaseId"), 2),
+            (leading.Number("term"), leading.Text("leaseId"), leading.Number("value"))
+        );
         JsonNode leader = (await fixture.Caller.GetAsync(_election)).Expect(200).Json["leader"]!;
         Assert.Equal(2, (int)leader["value"]!);
         Assert.True((long)leader["remainingMs"]! > 60_000, "the lease has become shorter");
@@ -50,7 +54,9 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     {
         string lease = (await PostAsync("campaign", """{"candidate":"node-3","ttlMs":600000}""")).Expect(200).Text("leaseId");
         Task<Answer> next = PostAsync("campaign", """{"candidate":"node-5","waitMs":60000}""");
-        await Eventually.TrueAsync("node-5 stands", async () => (await fixture.Caller.GetAsync(_election)).Json["candidates"]!.AsArray().Count == 1);
+        await Eventually.TrueAsync("node-5 stands", async () =>
+            (await fixture.Caller.GetAsync(_election)).Json["candidates"]!.AsArray().Count == 1
+        );
 
         (await fixture.Caller.SendAsync(HttpMethod.Delete, $"{_election}?reason=stuck", null)).Expect(204);
 
@@ -66,7 +72,10 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
         Answer refused = await PostAsync("campaign", """{"candidate":"node-5","waitMs":100}""");
 
         refused.ExpectProblem(409, "not-elected");
-        Assert.Equal(("node-3", elected.Number("term")), ((string)refused.Json["leader"]!["candidate"]!, (long)refused.Json["leader"]!["term"]!));
+        Assert.Equal(
+            ("node-3", elected.Number("term")),
+            ((string)refused.Json["leader"]!["candidate"]!, (long)refused.Json["leader"]!["term"]!)
+        );
         Assert.True(refused.Headers.ContainsKey("Retry-After"));
     }
 
@@ -149,7 +158,8 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
     [InlineData("?waitMs=-1")]
     [InlineData("?after=x")]
     [InlineData("?waitMs=600001")]
-    public async Task A_bad_query_is_refused(string query) => (await fixture.Caller.GetAsync(_election + query)).ExpectProblem(400, "invalid-request");
+    public async Task A_bad_query_is_refused(string query) =>
+        (await fixture.Caller.GetAsync(_election + query)).ExpectProblem(400, "invalid-request");
 
     private Task<Answer> PostAsync(string verb, string body) => fixture.Caller.PostAsync($"{_election}/{verb}", body);
 }

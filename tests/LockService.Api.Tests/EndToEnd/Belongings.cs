@@ -42,7 +42,10 @@ internal sealed class Belongings(string lease, long token, string tag, string me
         Answer counter = (await caller.SendAsync(HttpMethod.Put, "/v1/counters/orders", """{"value":6}""", ("If-Match", tag))).Expect(200);
         (await caller.SendAsync(HttpMethod.Put, "/v1/counters/orders", """{"value":7}""", ("If-Match", tag))).Expect(412);
 
-        Assert.Equal("""{"acked":1,"lost":[]}""", (await caller.PostAsync("/v1/queues/mail/ack", $$"""{"leaseIds":["{{message}}"]}""")).Body);
+        Assert.Equal(
+            """{"acked":1,"lost":[]}""",
+            (await caller.PostAsync("/v1/queues/mail/ack", $$"""{"leaseIds":["{{message}}"]}""")).Body
+        );
         Answer rest = (await caller.PostAsync("/v1/queues/mail/dequeue", """{"max":10}""")).Expect(200);
         Assert.Equal(["second", "third"], rest.Json["messages"]!.AsArray().Select(one => (string)one!["body"]!));
         string leases = string.Join(',', rest.Json["messages"]!.AsArray().Select(one => $"\"{one!["leaseId"]}\""));
@@ -51,12 +54,17 @@ internal sealed class Belongings(string lease, long token, string tag, string me
     }
 
     /// <summary>Sends a request again and again that must be carried out once.</summary>
-    private static async Task IncrementOnceAsync(Caller caller) => Assert.Equal(
-        """{"name":"hits","value":1,"previous":0}""", (await caller.PostAsync("/v1/counters/hits/increment", null, ("Idempotency-Key", "the-one-hit"))).Body);
+    private static async Task IncrementOnceAsync(Caller caller) =>
+        Assert.Equal(
+            """{"name":"hits","value":1,"previous":0}""",
+            (await caller.PostAsync("/v1/counters/hits/increment", null, ("Idempotency-Key", "the-one-hit"))).Body
+        );
 
     private static async Task<string> FillAsync(Caller caller)
     {
-        (await caller.PostAsync("/v1/queues/mail/enqueue", """{"messages":[{"body":"first"},{"body":"second"},{"body":"third"}]}""")).Expect(201);
+        (
+            await caller.PostAsync("/v1/queues/mail/enqueue", """{"messages":[{"body":"first"},{"body":"second"},{"body":"third"}]}""")
+        ).Expect(201);
         Answer first = (await caller.PostAsync("/v1/queues/mail/dequeue", """{"leaseMs":60000}""")).Expect(200);
         return (string)first.Json["messages"]![0]!["leaseId"]!;
     }

@@ -73,7 +73,9 @@ internal sealed record DocumentSection(string Title, List<DocumentExample> Examp
                 Examples[^1] = Examples[^1] with { Shown = block.Trim() };
                 break;
             case "bash" or "shell":
-                throw new FormatException($"{Title}: write commands as blocks of 'sh', without a prompt, and their answer as one of 'text'.");
+                throw new FormatException(
+                    $"{Title}: write commands as blocks of 'sh', without a prompt, and their answer as one of 'text'."
+                );
         }
     }
 }

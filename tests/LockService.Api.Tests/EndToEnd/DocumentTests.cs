@@ -10,14 +10,20 @@ namespace LockService.Api.Tests.EndToEnd;
 /// each in a shell and a directory of its own. All run in order and then once more from the last to the first, so that no reader needs another section,
 /// or a service that nobody has used.
 /// </summary>
-public sealed class DocumentTests() : ClusterTests(1, "--LockService:StoreDeadlineMs=20000", "--LockService:Bridges=shared-*=kazoo:/app/locks,nightly=InterProcessMutex:/locks")
+public sealed class DocumentTests()
+    : ClusterTests(
+        1,
+        "--LockService:StoreDeadlineMs=20000",
+        "--LockService:Bridges=shared-*=kazoo:/app/locks,nightly=InterProcessMutex:/locks"
+    )
 {
     private const string End = "--end-of-answer--";
 
     private const string Needs = "<!-- needs ";
 
     /// <summary>Where the examples find lockctl, Consul if tests/run.sh could get it, and all others.</summary>
-    private static readonly string s_path = $"{AppContext.BaseDirectory}:{Repository.File("artifacts/consul/bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+    private static readonly string s_path =
+        $"{AppContext.BaseDirectory}:{Repository.File("artifacts/consul/bin")}:{Environment.GetEnvironmentVariable("PATH")}";
 
     /// <summary>Far more than the slowest example needs; one that waits for something that does not come ends here.</summary>
     private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(2);
@@ -41,13 +47,15 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:StoreDeadli
         await CompareAsync(tutorials);
     }
 
-    private static IEnumerable<string> Pages(string folder) => Directory.GetFiles(Repository.File(folder), "*.md").Select(page => $"{folder}/{Path.GetFileName(page)}").Order();
+    private static IEnumerable<string> Pages(string folder) =>
+        Directory.GetFiles(Repository.File(folder), "*.md").Select(page => $"{folder}/{Path.GetFileName(page)}").Order();
 
     /// <summary>A page may begin with a program that it needs, if that cannot be had everywhere.</summary>
     private static bool HasItsPrograms(string page)
     {
         string first = File.ReadLines(Repository.File(page)).First();
-        return !first.StartsWith(Needs, StringComparison.Ordinal) || s_path.Split(':').Any(folder => File.Exists(Path.Combine(folder, first.Split(' ')[2])));
+        return !first.StartsWith(Needs, StringComparison.Ordinal)
+            || s_path.Split(':').Any(folder => File.Exists(Path.Combine(folder, first.Split(' ')[2])));
     }
 
     private async Task CompareAsync(IEnumerable<DocumentSection> sections)
@@ -57,10 +65,13 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:StoreDeadli
         {
             string[] answers = await RunAsync(section);
             Assert.True(answers.Length == section.Examples.Count, $"{section.Title} ended early:\n{string.Join('\n', answers)}");
-            wrong.AddRange(section.Examples.Zip(answers)
-                .Select(pair => (pair.First.Command, Difference: ShownAnswer.Difference(pair.First.Shown, pair.Second)))
-                .Where(pair => pair.Difference.Length > 0)
-                .Select(pair => $"{section.Title}\n{pair.Command}{pair.Difference}\n"));
+            wrong.AddRange(
+                section
+                    .Examples.Zip(answers)
+                    .Select(pair => (pair.First.Command, Difference: ShownAnswer.Difference(pair.First.Shown, pair.Second)))
+                    .Where(pair => pair.Difference.Length > 0)
+                    .Select(pair => $"{section.Title}\n{pair.Command}{pair.Difference}\n")
+            );
         }
 
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
@@ -84,7 +95,11 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:StoreDeadli
         using Process bash = Process.Start(start)!;
         try
         {
-            string output = await Eventually.CompletesAsync($"the examples of {section.Title} end", bash.StandardOutput.ReadToEndAsync(), s_deadline);
+            string output = await Eventually.CompletesAsync(
+                $"the examples of {section.Title} end",
+                bash.StandardOutput.ReadToEndAsync(),
+                s_deadline
+            );
             return [.. output.Split(End).Select(answer => answer.Trim()).SkipLast(1)];
         }
         finally

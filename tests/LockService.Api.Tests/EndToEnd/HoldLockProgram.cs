@@ -14,11 +14,7 @@ internal sealed record HoldLockProgram(string Language, params string[] Command)
     internal static async Task<IReadOnlyList<HoldLockProgram>> BuildAllAsync(string directory)
     {
         await RunAsync("javac", "-d", directory, Example("HoldLock.java"));
-        return
-        [
-            new("bash", "bash", Example("hold-lock.sh")),
-            new("Java", "java", "-cp", directory, "HoldLock"),
-        ];
+        return [new("bash", "bash", Example("hold-lock.sh")), new("Java", "java", "-cp", directory, "HoldLock")];
     }
 
     private static string Example(string name) => Repository.File($"examples/{name}");
@@ -54,7 +50,12 @@ internal sealed class HeldJob : IDisposable
         get
         {
             bool runs = File.Exists(_processes) && File.ReadAllText(_processes).EndsWith('\n');
-            _runningAt = runs ? Math.Min(_runningAt, long.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0].Replace(".", ""), CultureInfo.InvariantCulture)) : _runningAt;
+            _runningAt = runs
+                ? Math.Min(
+                    _runningAt,
+                    long.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0].Replace(".", ""), CultureInfo.InvariantCulture)
+                )
+                : _runningAt;
             return runs;
         }
     }

@@ -77,7 +77,10 @@ public sealed class HoldLockTests() : ClusterTests(1, "--LockService:StoreDeadli
         await job.SignalAsync("KILL");
 
         await Eventually.TrueAsync($"{program.Language}: the job has gone", () => job.HasGone);
-        Assert.True((bool)(await Caller.GetAsync($"/v1/locks/{job.Lock}")).Json["held"]!, $"{program.Language}: the lock was given back while the job ended");
+        Assert.True(
+            (bool)(await Caller.GetAsync($"/v1/locks/{job.Lock}")).Json["held"]!,
+            $"{program.Language}: the lock was given back while the job ended"
+        );
     }
 
     /// <summary>A job of two processes that lasts longer than any test.</summary>
@@ -91,9 +94,7 @@ public sealed class HoldLockTests() : ClusterTests(1, "--LockService:StoreDeadli
     private async Task RenewedAsync(string name)
     {
         using EventReader events = await EventReader.OpenAsync(Cluster.One.Http, $"/v1/locks/{name}/events");
-        while ((await events.NextAsync()).Event != "renewed")
-        {
-        }
+        while ((await events.NextAsync()).Event != "renewed") { }
     }
 
     private async Task HasGoneBeforeTheNextHolderAsync(HeldJob job)
@@ -107,8 +108,13 @@ public sealed class HoldLockTests() : ClusterTests(1, "--LockService:StoreDeadli
     /// <summary>A program waits for a few seconds for the answer to its release, but on a slow machine that may come later.</summary>
     private async Task ExpectReleasedAsync(HeldJob job)
     {
-        await Eventually.TrueAsync($"{job.Lock} is released", () => Cluster.One.AuditTail().Any(line =>
-            line.Contains("/release", StringComparison.Ordinal) && line.Contains($"\"{job.Lock}\"", StringComparison.Ordinal)));
+        await Eventually.TrueAsync($"{job.Lock} is released", () =>
+            Cluster
+                .One.AuditTail()
+                .Any(line =>
+                    line.Contains("/release", StringComparison.Ordinal) && line.Contains($"\"{job.Lock}\"", StringComparison.Ordinal)
+                )
+        );
         Assert.False((bool)(await Caller.GetAsync($"/v1/locks/{job.Lock}")).Json["held"]!, $"{job.Lock} is still held");
     }
 }

@@ -27,8 +27,14 @@ public sealed class KeptPlaceTests() : ClusterTests(2, "--LockService:StoreDeadl
         await PlaceAsync(folder, 2);
 
         broken.Close();
-        Task<Answer> again = new Caller(Cluster[elsewhere ? 1 : 0].Http).PostAsync(path, With(body, "waitMs", 60_000).ToJsonString(), ("Idempotency-Key", "k"));
-        await Eventually.TrueAsync("it has taken its place", async () => await QueueAsync(folder) is [{ IsPaused: false } first, _] && first.Node != place);
+        Task<Answer> again = new Caller(Cluster[elsewhere ? 1 : 0].Http).PostAsync(
+            path,
+            With(body, "waitMs", 60_000).ToJsonString(),
+            ("Idempotency-Key", "k")
+        );
+        await Eventually.TrueAsync("it has taken its place", async () =>
+            await QueueAsync(folder) is [{ IsPaused: false } first, _] && first.Node != place
+        );
         await ReleaseAsync(folder, held);
 
         Answer granted = (await Eventually.CompletesAsync("it is served", again)).Expect(200);
@@ -52,7 +58,9 @@ public sealed class KeptPlaceTests() : ClusterTests(2, "--LockService:StoreDeadl
         keyed.Close();
         await Eventually.TrueAsync("its place is kept", async () => await QueueAsync("locks") is [{ IsPaused: true }, _, _]);
         unkeyed.Close();
-        await Eventually.TrueAsync("the other one is gone", async () => await QueueAsync("locks") is [{ IsPaused: true } first, _] && first.Node == place);
+        await Eventually.TrueAsync("the other one is gone", async () =>
+            await QueueAsync("locks") is [{ IsPaused: true } first, _] && first.Node == place
+        );
         await ReleaseAsync("locks", held);
 
         (await Eventually.CompletesAsync("the next one is served", behind)).Expect(200);
@@ -73,7 +81,9 @@ public sealed class KeptPlaceTests() : ClusterTests(2, "--LockService:StoreDeadl
         await Cluster.One.TerminateAsync();
         (await Eventually.CompletesAsync("it is sent away", cut)).ExpectProblem(503, "draining");
         Task<Answer> again = new Caller(Cluster.Two.Http).PostAsync(Path, Body, ("Idempotency-Key", "k"));
-        await Eventually.TrueAsync("it has taken its place", async () => await QueueAsync("locks") is [{ IsPaused: false } first, _] && first.Node != place);
+        await Eventually.TrueAsync("it has taken its place", async () =>
+            await QueueAsync("locks") is [{ IsPaused: false } first, _] && first.Node != place
+        );
         await ReleaseAsync("locks", held);
 
         (await Eventually.CompletesAsync("it is served", again)).Expect(200);
@@ -87,8 +97,13 @@ public sealed class KeptPlaceTests() : ClusterTests(2, "--LockService:StoreDeadl
         await connection.ConnectAsync(Cluster.One.Address.Host, Cluster.One.Address.Port);
         string text = body.ToJsonString();
         string header = key is null ? "" : $"Idempotency-Key: {key}\r\n";
-        await connection.GetStream().WriteAsync(Encoding.UTF8.GetBytes(
-            $"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n{header}Content-Length: {text.Length}\r\n\r\n{text}"));
+        await connection
+            .GetStream()
+            .WriteAsync(
+                Encoding.UTF8.GetBytes(
+                    $"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n{header}Content-Length: {text.Length}\r\n\r\n{text}"
+                )
+            );
         return connection;
     }
 
@@ -99,14 +114,18 @@ public sealed class KeptPlaceTests() : ClusterTests(2, "--LockService:StoreDeadl
     private async Task<string> PlaceAsync(string folder, int length)
     {
         string place = "";
-        await Eventually.TrueAsync($"{length} stand in line", async () => await QueueAsync(folder) is { } queue && queue.Count == length && (place = queue[^1].Node) is not null);
+        await Eventually.TrueAsync($"{length} stand in line", async () =>
+            await QueueAsync(folder) is { } queue && queue.Count == length && (place = queue[^1].Node) is not null
+        );
         return place;
     }
 
     /// <summary>Who stands in line, as ZooKeeper has it: the interface does not tell whose connection is broken.</summary>
     private async Task<IReadOnlyList<(string Node, bool IsPaused)>> QueueAsync(string folder)
     {
-        await using var client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(Cluster.ZooKeeper.ConnectString) });
+        await using var client = new ZooKeeperClient(
+            new ZooKeeperOptions { Servers = ConnectString.Parse(Cluster.ZooKeeper.ConnectString) }
+        );
         NodeData? node = await client.GetDataAsync($"/lockservice/{folder}/kept");
         JsonArray? waiters = node is null ? null : JsonNode.Parse(node.Data.Span)!["waiters"]?.AsArray();
         return [.. (waiters ?? []).Select(one => ((string)one!["node"]!, (bool?)one["isPaused"] == true))];

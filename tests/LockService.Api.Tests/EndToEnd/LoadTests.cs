@@ -22,7 +22,16 @@ public sealed class LoadTests() : ClusterTests(2, "--LockService:SessionTimeoutM
         {
             while (Interlocked.Increment(ref next) <= cycles)
             {
-                Answer grant = await Cluster[client].PostAsync("/v1/locks/hot/acquire", new { ttlMs = 60_000, waitMs = 600_000, owner = $"client-{client}" });
+                Answer grant = await Cluster[client]
+                    .PostAsync(
+                        "/v1/locks/hot/acquire",
+                        new
+                        {
+                            ttlMs = 60_000,
+                            waitMs = 600_000,
+                            owner = $"client-{client}",
+                        }
+                    );
                 Assert.True(grant.Status == HttpStatusCode.OK, $"acquire: {grant}");
                 witness.Enter(grant.Number("fencingToken"));
                 witness.Leave();
@@ -78,11 +87,14 @@ public sealed class LoadTests() : ClusterTests(2, "--LockService:SessionTimeoutM
                         string body = string.Create(CultureInfo.InvariantCulture, $"{client}-{i}");
                         Answer sent = await Cluster[client].PostAsync("/v1/queues/survivor/enqueue", new { body });
                         Expect(sent, HttpStatusCode.Created);
-                        (sent.Status == HttpStatusCode.Created ? enqueued : maybeEnqueued)
-                            .TryAdd(body, sent.Status is HttpStatusCode.Created or HttpStatusCode.GatewayTimeout ? 1 : 0);
+                        (sent.Status == HttpStatusCode.Created ? enqueued : maybeEnqueued).TryAdd(
+                            body,
+                            sent.Status is HttpStatusCode.Created or HttpStatusCode.GatewayTimeout ? 1 : 0
+                        );
                         break;
                     default:
-                        Answer grant = await Cluster[client].PostAsync("/v1/locks/survivor/acquire", new { ttlMs = 10_000, waitMs = 2_000 });
+                        Answer grant = await Cluster[client]
+                            .PostAsync("/v1/locks/survivor/acquire", new { ttlMs = 10_000, waitMs = 2_000 });
                         Expect(grant, HttpStatusCode.OK, HttpStatusCode.Conflict);
                         if (grant.Status == HttpStatusCode.OK)
                         {
@@ -99,13 +111,21 @@ public sealed class LoadTests() : ClusterTests(2, "--LockService:SessionTimeoutM
         for (int restart = 0; restart < (s_long ? 10 : 2); restart++)
         {
             int before = Volatile.Read(ref acknowledged);
-            await Eventually.TrueAsync("the load runs", () => load.IsCompleted || Volatile.Read(ref acknowledged) > before + 100, TimeSpan.FromMinutes(1));
+            await Eventually.TrueAsync(
+                "the load runs",
+                () => load.IsCompleted || Volatile.Read(ref acknowledged) > before + 100,
+                TimeSpan.FromMinutes(1)
+            );
             await Cluster.ZooKeeper.RestartAsync();
         }
 
         await Task.WhenAll(Cluster.One.ReadyAsync(), Cluster.Two.ReadyAsync());
         int after = Volatile.Read(ref acknowledged);
-        await Eventually.TrueAsync("the service has recovered", () => load.IsCompleted || Volatile.Read(ref acknowledged) > after + 100, TimeSpan.FromMinutes(1));
+        await Eventually.TrueAsync(
+            "the service has recovered",
+            () => load.IsCompleted || Volatile.Read(ref acknowledged) > after + 100,
+            TimeSpan.FromMinutes(1)
+        );
         await stop.CancelAsync();
         await Eventually.CompletesAsync("the clients finish", load, TimeSpan.FromMinutes(1));
 
@@ -153,8 +173,11 @@ public sealed class LoadTests() : ClusterTests(2, "--LockService:SessionTimeoutM
         Assert.Empty(delivered.Except(enqueued.Keys).Except(maybeEnqueued.Where(m => m.Value == 1).Select(m => m.Key)));
     }
 
-    private static void Expect(Answer answer, params HttpStatusCode[] statuses) => Assert.True(
-        statuses.Contains(answer.Status) || answer.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout, answer.ToString());
+    private static void Expect(Answer answer, params HttpStatusCode[] statuses) =>
+        Assert.True(
+            statuses.Contains(answer.Status) || answer.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout,
+            answer.ToString()
+        );
 
     private static Task ForClientsAsync(Func<int, Task> client) => Task.WhenAll(Enumerable.Range(0, Clients).Select(client));
 }

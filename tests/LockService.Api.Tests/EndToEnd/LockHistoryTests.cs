@@ -10,7 +10,8 @@ namespace LockService.Api.Tests.EndToEnd;
 /// What many clients of three instances saw, checked against every promise about locks. <c>LOCKSERVICE_LONG=1</c> runs it at full length,
 /// <c>LOCKSERVICE_SEED</c> with the clients of an earlier run.
 /// </summary>
-public sealed class LockHistoryTests(ITestOutputHelper output) : ClusterTests(3, "--LockService:SessionTimeoutMs=4000", "--LockService:StoreDeadlineMs=10000")
+public sealed class LockHistoryTests(ITestOutputHelper output)
+    : ClusterTests(3, "--LockService:SessionTimeoutMs=4000", "--LockService:StoreDeadlineMs=10000")
 {
     private const string Parent = "/lockservice/locks";
 
@@ -46,10 +47,13 @@ public sealed class LockHistoryTests(ITestOutputHelper output) : ClusterTests(3,
     private protected override async Task<TestServer> StartZooKeeperAsync() => await ZooKeeperServer.StartNewAsync();
 
     private static CheckReport[] Check(LockHistory history, IReadOnlyList<LoggedTransaction> log) =>
-    [
-        ExclusionChecker.Check(history), TokenChecker.Check(history), LeaseChecker.Check(history, TimeSpan.MaxValue), FifoChecker.Check(history),
-        LockLogChecker.Check(log, Parent, history),
-    ];
+        [
+            ExclusionChecker.Check(history),
+            TokenChecker.Check(history),
+            LeaseChecker.Check(history, TimeSpan.MaxValue),
+            FifoChecker.Check(history),
+            LockLogChecker.Check(log, Parent, history),
+        ];
 
     /// <summary>The history as a service would have made it that gave the first locks' tokens in the wrong order.</summary>
     private static LockHistory Distorted(LockHistory history)
@@ -69,10 +73,14 @@ public sealed class LockHistoryTests(ITestOutputHelper output) : ClusterTests(3,
         return distorted;
     }
 
-    private static string Counts(LockHistory history) => string.Join(", ", history.Operations
-        .GroupBy(operation => (operation.Call, operation.Status))
-        .OrderBy(same => same.Key)
-        .Select(same => $"{same.Key.Call} {same.Key.Status} {same.Count()}x"));
+    private static string Counts(LockHistory history) =>
+        string.Join(
+            ", ",
+            history
+                .Operations.GroupBy(operation => (operation.Call, operation.Status))
+                .OrderBy(same => same.Key)
+                .Select(same => $"{same.Key.Call} {same.Key.Status} {same.Count()}x")
+        );
 
     private async Task<bool> AllAreFreeAsync(LockWorkload workload)
     {

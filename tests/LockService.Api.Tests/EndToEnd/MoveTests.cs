@@ -26,8 +26,9 @@ public sealed class MoveTests : IDisposable
         await RunAsync("backup \"$file\" --from \"$data\"", ("file", "first"), ("data", Data));
         await RunAsync("restore \"$file\" --to-zookeeper \"$copy\"", ("file", "first"), ("copy", Copy));
 
-        await using ZooKeeperEnsemble ensemble =
-            await ZooKeeperEnsemble.StartNewAsync(new ZooKeeperServerOptions { Snapshots = Path.Combine(Copy, "version-2") });
+        await using ZooKeeperEnsemble ensemble = await ZooKeeperEnsemble.StartNewAsync(
+            new ZooKeeperServerOptions { Snapshots = Path.Combine(Copy, "version-2") }
+        );
         Belongings second = await WhileServingAsync(ensemble.ConnectString, Data, first.UseAsync);
         string leader = (await ensemble.LeaderAsync()).DataDirectory;
         await RunAsync("backup \"$file\" --from \"$data\"", ("file", "second"), ("data", leader));
@@ -40,8 +41,12 @@ public sealed class MoveTests : IDisposable
 
     private static async Task<Belongings> WhileServingAsync(string zooKeeper, string data, Func<ServiceProcess, Task<Belongings>> call)
     {
-        await using ServiceProcess service =
-            await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, zooKeeper, $"--LockService:DataDirectory={data}", "--LockService:StoreDeadlineMs=20000");
+        await using ServiceProcess service = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            zooKeeper,
+            $"--LockService:DataDirectory={data}",
+            "--LockService:StoreDeadlineMs=20000"
+        );
         await service.ReadyAsync();
         Belongings belongings = await call(service);
         await service.TerminateAsync();

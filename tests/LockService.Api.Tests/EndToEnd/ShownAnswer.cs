@@ -11,8 +11,28 @@ internal static partial class ShownAnswer
     /// <summary>Members whose values differ from run to run; their presence and kind are compared.</summary>
     private static readonly HashSet<string> s_volatile =
     [
-        "leaseId", "fencingToken", "waitedMs", "acquiredAt", "expiresAt", "remainingMs", "lockDelayRemainingMs", "retryAfterMs", "resetMs", "ageMs", "traceId", "version", "modifiedAt",
-        "messageId", "next", "enqueuedAt", "term", "electedAt", "generation", "joinedAt", "participant", "nextAt",
+        "leaseId",
+        "fencingToken",
+        "waitedMs",
+        "acquiredAt",
+        "expiresAt",
+        "remainingMs",
+        "lockDelayRemainingMs",
+        "retryAfterMs",
+        "resetMs",
+        "ageMs",
+        "traceId",
+        "version",
+        "modifiedAt",
+        "messageId",
+        "next",
+        "enqueuedAt",
+        "term",
+        "electedAt",
+        "generation",
+        "joinedAt",
+        "participant",
+        "nextAt",
     ];
 
     /// <returns>What differs, in words; empty if nothing does.</returns>
@@ -29,7 +49,11 @@ internal static partial class ShownAnswer
         }
 
         string complete = MoreMembers().Replace(shown, $"\"{More}\":0");
-        string difference = Difference("", JsonSerializer.Deserialize<JsonElement>(complete), JsonSerializer.Deserialize<JsonElement>(answer));
+        string difference = Difference(
+            "",
+            JsonSerializer.Deserialize<JsonElement>(complete),
+            JsonSerializer.Deserialize<JsonElement>(answer)
+        );
         return difference.Length == 0 ? "" : $"{difference}\nshown:  {shown}\nanswer: {answer}";
     }
 
@@ -52,7 +76,12 @@ internal static partial class ShownAnswer
             case JsonValueKind.Array:
                 return shown.GetArrayLength() != answer.GetArrayLength()
                     ? $"{at}: {shown.GetArrayLength()} items are shown, {answer.GetArrayLength()} answered. "
-                    : string.Concat(shown.EnumerateArray().Zip(answer.EnumerateArray()).Select((pair, i) => Difference($"{at}/{i}", pair.First, pair.Second)));
+                    : string.Concat(
+                        shown
+                            .EnumerateArray()
+                            .Zip(answer.EnumerateArray())
+                            .Select((pair, i) => Difference($"{at}/{i}", pair.First, pair.Second))
+                    );
             default:
                 bool same = shown.GetRawText() == answer.GetRawText() || s_volatile.Overlaps(at.Split('/'));
                 return same ? "" : $"{at}: {shown} is shown, {answer} answered. ";

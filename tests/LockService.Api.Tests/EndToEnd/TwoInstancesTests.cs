@@ -51,19 +51,26 @@ public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:Session
         await Cluster.One.KillAsync();
 
         await using var observer = new LockService.ZooKeeper.ZooKeeperClient(
-            new LockService.ZooKeeper.ZooKeeperOptions { Servers = LockService.ZooKeeper.ConnectString.Parse(Cluster.ZooKeeper.ConnectString) });
+            new LockService.ZooKeeper.ZooKeeperOptions
+            {
+                Servers = LockService.ZooKeeper.ConnectString.Parse(Cluster.ZooKeeper.ConnectString),
+            }
+        );
         await Eventually.TrueAsync(
             "the holder's node is gone",
             async () => await observer.GetChildrenAsync("/lockservice/locks/orphan") is null or { Names.Count: 0 },
-            TimeSpan.FromSeconds(60));
+            TimeSpan.FromSeconds(60)
+        );
     }
 
     [Fact]
     public async Task A_stopped_instance_answers_its_waiters_and_exits_cleanly()
     {
         string held = (await Cluster.Two.PostAsync("/v1/locks/contended/acquire", new { ttlMs = 60_000 })).Text("leaseId");
-        Task<Answer>[] waiting = [.. Enumerable.Range(0, 50).Select(_ =>
-            Cluster.One.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 }))];
+        Task<Answer>[] waiting =
+        [
+            .. Enumerable.Range(0, 50).Select(_ => Cluster.One.PostAsync("/v1/locks/contended/acquire", new { waitMs = 60_000 })),
+        ];
         await QueueIsAsync("contended", 50);
 
         await Cluster.One.TerminateAsync();
@@ -75,6 +82,8 @@ public sealed class TwoInstancesTests() : ClusterTests(2, "--LockService:Session
         Assert.Equal(HttpStatusCode.NoContent, (await Cluster.Two.PostAsync("/v1/locks/contended/release", new { leaseId = held })).Status);
     }
 
-    private Task QueueIsAsync(string name, int length) => Eventually.TrueAsync(
-        $"{length} wait for '{name}'", async () => (await Cluster.Two.GetAsync($"/v1/locks/{name}")).Number("queueLength") == length);
+    private Task QueueIsAsync(string name, int length) =>
+        Eventually.TrueAsync($"{length} wait for '{name}'", async () =>
+            (await Cluster.Two.GetAsync($"/v1/locks/{name}")).Number("queueLength") == length
+        );
 }

@@ -15,7 +15,9 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
         Answer joined = (await PostAsync("join", """{"member":"worker-3","data":{"at":[1,null]},"weight":2,"ttlMs":45000}""")).Expect(200);
 
         Assert.Equal(
-            ["name", "member", "generation", "leaseId", "fencingToken", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"], joined.Json.Select(member => member.Key));
+            ["name", "member", "generation", "leaseId", "fencingToken", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"],
+            joined.Json.Select(member => member.Key)
+        );
         Assert.Equal(("worker-3", 45_000), (joined.Text("member"), joined.Number("ttlMs")));
         Answer state = (await fixture.Caller.GetAsync(_group)).Expect(200);
         Assert.Equal(["name", "generation", "members"], state.Json.Select(member => member.Key));
@@ -90,7 +92,9 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
         Answer all = (await PostAsync("assignment", $$"""{"leaseId":"{{a}}","partitions":2}""")).Expect(200);
         (await PostAsync("assignment", $$"""{"leaseId":"{{b}}","partitions":2}""")).Expect(200);
         Answer told = (await PostAsync("assignment", $$"""{"leaseId":"{{a}}","partitions":2}""")).Expect(200);
-        (await PostAsync("assignment", $$"""{"leaseId":"{{a}}","partitions":2,"released":{{told.Json["revoked"]!.ToJsonString()}}}""")).Expect(200);
+        (
+            await PostAsync("assignment", $$"""{"leaseId":"{{a}}","partitions":2,"released":{{told.Json["revoked"]!.ToJsonString()}}}""")
+        ).Expect(200);
         Answer other = (await PostAsync("assignment", $$"""{"leaseId":"{{b}}","partitions":2}""")).Expect(200);
         Answer refused = await PostAsync("assignment", $$"""{"leaseId":"{{b}}","partitions":3}""");
 
@@ -118,7 +122,9 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
         ReceivedEvent third = await events.NextAsync();
 
         Assert.Equal(["joined", "updated", "left"], [first.Event, second.Event, third.Event]);
-        Assert.All([first, second, third], one => Assert.Equal(["name", "member", "data", "weight"], one.Data.Select(member => member.Key)));
+        Assert.All([first, second, third], one =>
+            Assert.Equal(["name", "member", "data", "weight"], one.Data.Select(member => member.Key))
+        );
         Assert.Equal((1, 2), ((int)first.Data["data"]!, (int)second.Data["data"]!));
     }
 
@@ -161,7 +167,8 @@ public sealed class GroupEndpointTests(ServiceFixture fixture)
     [InlineData("?members=1001")]
     [InlineData("?after=x")]
     [InlineData("?waitMs=600001")]
-    public async Task A_bad_query_is_refused(string query) => (await fixture.Caller.GetAsync(_group + query)).ExpectProblem(400, "invalid-request");
+    public async Task A_bad_query_is_refused(string query) =>
+        (await fixture.Caller.GetAsync(_group + query)).ExpectProblem(400, "invalid-request");
 
     private Task<Answer> PostAsync(string verb, string body) => fixture.Caller.PostAsync($"{_group}/{verb}", body);
 }

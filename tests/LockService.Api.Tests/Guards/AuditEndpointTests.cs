@@ -22,8 +22,14 @@ public sealed class AuditEndpointTests(KeyedService service)
 
         Assert.Equal(
             ["DELETE /v1/locks/{name} 204 stuck", "POST /v1/leases/renew 200 ", "POST /v1/locks/{name}/acquire 200 "],
-            items.Select(item => $"{item["method"]} {item["route"]} {item["status"]} {item["reason"]}"));
-        Assert.All(items, item => Assert.Equal(("alice", "127.0.0.1", "audited.a"), ((string)item["principal"]!, (string)item["address"]!, (string)item["resource"]!)));
+            items.Select(item => $"{item["method"]} {item["route"]} {item["status"]} {item["reason"]}")
+        );
+        Assert.All(items, item =>
+            Assert.Equal(
+                ("alice", "127.0.0.1", "audited.a"),
+                ((string)item["principal"]!, (string)item["address"]!, (string)item["resource"]!)
+            )
+        );
         Assert.Single(await ItemsAsync(alice, "kind=locks&name=audited.a&limit=1"));
         Assert.DoesNotContain(lease[..20], string.Join('\n', items.Select(item => item.ToJsonString())), StringComparison.Ordinal);
     }
@@ -42,7 +48,12 @@ public sealed class AuditEndpointTests(KeyedService service)
         DateTimeOffset at = carols["at"]!.GetValue<DateTimeOffset>();
 
         Assert.Equal("carol", (string)carols["principal"]!);
-        Assert.Single(await ItemsAsync(alice, $"{query}&principal=carol&since={at:yyyy-MM-ddTHH:mm:ss.fffZ}&until={at.AddMinutes(1):yyyy-MM-ddTHH:mm:ssZ}"));
+        Assert.Single(
+            await ItemsAsync(
+                alice,
+                $"{query}&principal=carol&since={at:yyyy-MM-ddTHH:mm:ss.fffZ}&until={at.AddMinutes(1):yyyy-MM-ddTHH:mm:ssZ}"
+            )
+        );
         Assert.Empty(await ItemsAsync(alice, $"{query}&since={at.AddMinutes(1):yyyy-MM-ddTHH:mm:ssZ}"));
         Assert.Empty(await ItemsAsync(alice, $"{query}&until={at.AddMinutes(-1):yyyy-MM-ddTHH:mm:ssZ}"));
     }
@@ -53,7 +64,10 @@ public sealed class AuditEndpointTests(KeyedService service)
         Caller user = await service.AddAsync("user", "use *", "admin locks/mine.*");
 
         Assert.Empty(await ItemsAsync(user, "kind=locks&name=mine.a"));
-        Assert.Equal("admin locks/yours.a", (await user.GetAsync("/v1/audit?kind=locks&name=yours.a")).ExpectProblem(403, "forbidden").Text("missing"));
+        Assert.Equal(
+            "admin locks/yours.a",
+            (await user.GetAsync("/v1/audit?kind=locks&name=yours.a")).ExpectProblem(403, "forbidden").Text("missing")
+        );
         Assert.Equal("admin locks/*", (await user.GetAsync("/v1/audit?kind=locks")).ExpectProblem(403, "forbidden").Text("missing"));
         Assert.Equal("admin service/*", (await user.GetAsync("/v1/audit")).ExpectProblem(403, "forbidden").Text("missing"));
     }
@@ -64,7 +78,12 @@ public sealed class AuditEndpointTests(KeyedService service)
         string group = Guid.NewGuid().ToString("n");
         Caller owner = await service.AddAsync("owner", "admin *");
         (await owner.PostAsync("/v1/multilocks/acquire", $$"""{"locks":[{"name":"{{group}}.a"},{"name":"{{group}}.b"}]}""")).Expect(200);
-        (await owner.PostAsync("/v1/transactions", $$$"""{"then":[{"increment":{"counter":"{{{group}}}.a"}},{"increment":{"counter":"{{{group}}}.b"}}]}""")).Expect(200);
+        (
+            await owner.PostAsync(
+                "/v1/transactions",
+                $$$"""{"then":[{"increment":{"counter":"{{{group}}}.a"}},{"increment":{"counter":"{{{group}}}.b"}}]}"""
+            )
+        ).Expect(200);
 
         Caller admin = await service.AddAsync("admin", $"admin locks/{group}.a", $"admin counters/{group}.b", "admin service/*");
 

@@ -17,7 +17,10 @@ public sealed class AuditFileTests : IDisposable
     [Fact]
     public async Task The_file_gets_the_audit_as_JSON_whatever_level_and_format_the_log_has()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync(["Logging__LogLevel__Default=Warning"], [$"AuditFile={AuditFile}", "LogFormat=text"]);
+        await using ServiceAlone service = await ServiceAlone.StartAsync(
+            ["Logging__LogLevel__Default=Warning"],
+            [$"AuditFile={AuditFile}", "LogFormat=text"]
+        );
 
         (await service.Caller.PostAsync("/v1/locks/audited/acquire")).Expect(200);
 

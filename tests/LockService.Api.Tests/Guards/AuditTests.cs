@@ -26,11 +26,21 @@ public sealed class AuditTests
         IReadOnlyList<JsonObject> lines = await LinesAsync(service, 6);
 
         Assert.Equal(
-            ["POST /v1/locks/{name}/acquire report 200", "POST /v1/locks/{name}/renew report 200", "POST /v1/counters/{name}/increment hits 200",
-             "GET /v1/locks/{name} report 403", "DELETE /v1/counters/{name} hits 204", "DELETE /v1/locks/{name} report 204"],
-            lines.Select(line => $"{line["Method"]} {line["Route"]} {line["Resource"]} {line["Status"]}"));
+            [
+                "POST /v1/locks/{name}/acquire report 200",
+                "POST /v1/locks/{name}/renew report 200",
+                "POST /v1/counters/{name}/increment hits 200",
+                "GET /v1/locks/{name} report 403",
+                "DELETE /v1/counters/{name} hits 204",
+                "DELETE /v1/locks/{name} report 204",
+            ],
+            lines.Select(line => $"{line["Method"]} {line["Route"]} {line["Resource"]} {line["Status"]}")
+        );
         Assert.All(lines, line => Assert.Equal("127.0.0.1", (string)line["Address"]!));
-        Assert.Equal(("forbidden-origin", "r-1", "stuck"), ((string)lines[3]["Code"]!, (string)lines[4]["RequestId"]!, (string)lines[5]["Reason"]!));
+        Assert.Equal(
+            ("forbidden-origin", "r-1", "stuck"),
+            ((string)lines[3]["Code"]!, (string)lines[4]["RequestId"]!, (string)lines[5]["Reason"]!)
+        );
         string all = string.Join('\n', service.Process.AuditTail());
         Assert.DoesNotContain(lease[..20], all, StringComparison.Ordinal);
         Assert.DoesNotContain("in-the-body", all, StringComparison.Ordinal);
@@ -42,7 +52,9 @@ public sealed class AuditTests
         await using ServiceAlone service = await ServiceAlone.StartAsync();
         string[] counters = [.. Enumerable.Range(0, 60).Select(i => $"{new string('c', 190)}.{i}")];
         string operations = string.Join(',', counters.Select(name => $$$"""{"increment":{"counter":"{{{name}}}"}}"""));
-        (await service.Caller.PostAsync("/v1/transactions", $$$"""{"then":[{{{operations}}},{"enqueue":{"queue":"q","body":1}}]}""")).Expect(200);
+        (
+            await service.Caller.PostAsync("/v1/transactions", $$$"""{"then":[{{{operations}}},{"enqueue":{"queue":"q","body":1}}]}""")
+        ).Expect(200);
 
         IReadOnlyList<JsonObject> lines = await LinesAsync(service, 3);
 
@@ -56,7 +68,9 @@ public sealed class AuditTests
     public async Task Whoever_has_requests_forgotten_is_told_of()
     {
         await using ServiceAlone service = await ServiceAlone.StartAsync();
-        string record = (await service.Caller.PostAsync("/v1/counters/hits/increment", null, ("Idempotency-Key", "a"))).Expect(200).Headers["Idempotency-Record"];
+        string record = (await service.Caller.PostAsync("/v1/counters/hits/increment", null, ("Idempotency-Key", "a"))).Expect(200).Headers[
+            "Idempotency-Record"
+        ];
         (await service.Caller.PostAsync("/v1/idempotency/forget", $$"""{"records":["{{record}}"]}""")).Expect(204);
 
         IReadOnlyList<JsonObject> lines = await LinesAsync(service, 2);
@@ -76,7 +90,10 @@ public sealed class AuditTests
 
         IReadOnlyList<JsonObject> lines = await LinesAsync(service, 3);
 
-        Assert.Equal(["/v1/locks/{name}/acquire", "/v1/leases/{leaseId}", "/v1/locks/{name}"], lines.Select(line => (string)line["Route"]!));
+        Assert.Equal(
+            ["/v1/locks/{name}/acquire", "/v1/leases/{leaseId}", "/v1/locks/{name}"],
+            lines.Select(line => (string)line["Route"]!)
+        );
         Assert.DoesNotContain(lease[..20], string.Join('\n', service.Process.AuditTail()), StringComparison.Ordinal);
     }
 

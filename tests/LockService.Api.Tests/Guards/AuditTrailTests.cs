@@ -32,7 +32,9 @@ public sealed partial class AuditTrailTests
         trail.Add(AuditSort.Read, refusal);
         output.GoOn();
 
-        await Eventually.TrueAsync("it is told", () => output.Text.Contains("7 changes and 6 other requests are missing", StringComparison.Ordinal));
+        await Eventually.TrueAsync("it is told", () =>
+            output.Text.Contains("7 changes and 6 other requests are missing", StringComparison.Ordinal)
+        );
         Assert.Equal(1 + (AuditTrail.MaxChangeBytes / line.Length), output.Text.Split('\n').Count(text => text.StartsWith('x')));
     }
 
@@ -44,12 +46,17 @@ public sealed partial class AuditTrailTests
         await using var trail = new AuditTrail(output, new object(), clock);
 
         Assert.Equal(AuditTrail.MaxRefusalsOfOne, Enumerable.Range(0, 1_000).Count(_ => trail.TryTellRefusal("noisy")));
-        Assert.Equal(AuditTrail.MaxRefusals - AuditTrail.MaxRefusalsOfOne, Enumerable.Range(0, 1_000).Count(i => trail.TryTellRefusal($"{i}")));
+        Assert.Equal(
+            AuditTrail.MaxRefusals - AuditTrail.MaxRefusalsOfOne,
+            Enumerable.Range(0, 1_000).Count(i => trail.TryTellRefusal($"{i}"))
+        );
 
         clock.Advance(TimeSpan.FromSeconds(1));
         Assert.True(trail.TryTellRefusal("noisy"));
         // On a slow machine it is told in several parts.
-        await Eventually.TrueAsync("all are counted", () => Missing().Matches(output.Text).Sum(match => int.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture)) == 1_900);
+        await Eventually.TrueAsync("all are counted", () =>
+            Missing().Matches(output.Text).Sum(match => int.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture)) == 1_900
+        );
     }
 
     [Fact]

@@ -67,11 +67,16 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
     {
         (string, string) foreign = ("Origin", "https://evil.example");
 
-        WebSocketException refused = await Assert.ThrowsAsync<WebSocketException>(() => SocketClient.ConnectAsync(fixture.Service.Address, default, foreign));
+        WebSocketException refused = await Assert.ThrowsAsync<WebSocketException>(() =>
+            SocketClient.ConnectAsync(fixture.Service.Address, default, foreign)
+        );
         using SocketClient own = await SocketClient.ConnectAsync(fixture.Service.Address, default, ("Origin", Own));
 
         Assert.Contains("403", refused.Message, StringComparison.Ordinal);
-        (await fixture.Caller.PostAsync("/mcp", """{"jsonrpc":"2.0","id":1,"method":"tools/list"}""", foreign)).ExpectProblem(403, "forbidden-origin");
+        (await fixture.Caller.PostAsync("/mcp", """{"jsonrpc":"2.0","id":1,"method":"tools/list"}""", foreign)).ExpectProblem(
+            403,
+            "forbidden-origin"
+        );
     }
 
     [Fact]
@@ -98,7 +103,8 @@ public sealed class BrowserGuardTests(ServiceFixture fixture)
         Assert.Equal("DENY", page.Headers["X-Frame-Options"]);
     }
 
-    private Task<Answer> IncrementAsync(params (string, string)[] headers) => fixture.Caller.PostAsync($"{_counter}/increment", null, headers);
+    private Task<Answer> IncrementAsync(params (string, string)[] headers) =>
+        fixture.Caller.PostAsync($"{_counter}/increment", null, headers);
 }
 
 /// <summary>What an operator allows.</summary>
@@ -110,12 +116,14 @@ public sealed class AllowedCallerTests : IAsyncLifetime
 
     private Caller Caller => new(_service.Http);
 
-    public async Task InitializeAsync() => _service = await ServiceProcess.StartAsync(
-        ServiceProcess.BuiltAssembly,
-        "127.0.0.1:1",
-        "--LockService:Anonymous=true",
-        "--LockService:AllowedHosts=locks.example.com,*.corp.example",
-        $"--LockService:AllowedOrigins={Site}");
+    public async Task InitializeAsync() =>
+        _service = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            "127.0.0.1:1",
+            "--LockService:Anonymous=true",
+            "--LockService:AllowedHosts=locks.example.com,*.corp.example",
+            $"--LockService:AllowedOrigins={Site}"
+        );
 
     public async Task DisposeAsync() => await _service.DisposeAsync();
 
@@ -135,8 +143,14 @@ public sealed class AllowedCallerTests : IAsyncLifetime
     public async Task Pages_of_a_listed_site_may_ask_and_read_the_answer()
     {
         Answer preflight = await Caller.SendAsync(
-            HttpMethod.Options, "/v1/locks/a/acquire?b=c", null, ("Origin", Site), ("Sec-Fetch-Site", "cross-site"), ("Access-Control-Request-Method", "POST"),
-            ("Access-Control-Request-Headers", "authorization,idempotency-key"));
+            HttpMethod.Options,
+            "/v1/locks/a/acquire?b=c",
+            null,
+            ("Origin", Site),
+            ("Sec-Fetch-Site", "cross-site"),
+            ("Access-Control-Request-Method", "POST"),
+            ("Access-Control-Request-Headers", "authorization,idempotency-key")
+        );
         Answer asked = await Caller.GetAsync("/v1/status", ("Origin", Site), ("Sec-Fetch-Site", "cross-site"));
         Answer refused = await Caller.GetAsync("/v1/locks/-/-", ("Origin", Site));
 

@@ -5,8 +5,8 @@ using System.Security.Claims;
 using System.Text;
 using LockService.Api.Guards;
 using LockService.Api.Problems;
-using LockService.Testing;
 using LockService.Recipes;
+using LockService.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
@@ -22,7 +22,11 @@ public sealed class CallerShareTests
     [Fact]
     public async Task Who_has_his_share_of_waiting_requests_gets_no_more_and_others_do()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("MaxWaiters=30", "PrincipalSharePercent=10", "TrustedProxies=127.0.0.1");
+        await using ServiceAlone service = await ServiceAlone.StartAsync(
+            "MaxWaiters=30",
+            "PrincipalSharePercent=10",
+            "TrustedProxies=127.0.0.1"
+        );
         Caller caller = service.Caller;
         (await caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""", s_bob)).Expect(200);
         Task<Answer>[] waiting = [.. Enumerable.Range(0, 3).Select(_ => AcquireAsync(caller, s_alice, 600_000))];
@@ -43,7 +47,11 @@ public sealed class CallerShareTests
     [Fact]
     public async Task Who_follows_as_many_events_as_he_may_gets_locks_all_the_same()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("MaxWaiters=10", "PrincipalSharePercent=10", "TrustedProxies=127.0.0.1");
+        await using ServiceAlone service = await ServiceAlone.StartAsync(
+            "MaxWaiters=10",
+            "PrincipalSharePercent=10",
+            "TrustedProxies=127.0.0.1"
+        );
         using EventReader events = await EventReader.OpenAsync(service.Process.Http, "/v1/leases/broken", s_alice);
         Assert.Equal("resync", (await events.NextAsync()).Event);
 
@@ -55,7 +63,11 @@ public sealed class CallerShareTests
     [SuppressMessage("Reliability", "CA2000", Justification = "The list's clients are disposed in the end.")]
     public async Task Who_has_his_share_of_connections_gets_no_more_until_he_closes_one()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("MaxConnections=50", "PrincipalSharePercent=10", "TrustedProxies=127.0.0.1");
+        await using ServiceAlone service = await ServiceAlone.StartAsync(
+            "MaxConnections=50",
+            "PrincipalSharePercent=10",
+            "TrustedProxies=127.0.0.1"
+        );
         var open = new List<TcpClient>();
         for (int i = 0; i < 5; i++)
         {
@@ -70,13 +82,19 @@ public sealed class CallerShareTests
         Assert.Contains("Connection: close", refused, StringComparison.Ordinal);
         (await service.Caller.GetAsync("/v1/status", s_bob)).Expect(200);
         open.ForEach(client => client.Dispose());
-        await Eventually.TrueAsync("there is room again", async () => (await service.Caller.GetAsync("/v1/status", s_alice)).Status == HttpStatusCode.OK);
+        await Eventually.TrueAsync("there is room again", async () =>
+            (await service.Caller.GetAsync("/v1/status", s_alice)).Status == HttpStatusCode.OK
+        );
     }
 
     [Fact]
     public async Task Who_makes_counters_by_the_hundred_leaves_room_for_those_of_others()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync("EmbeddedMaxMegabytes=4", "TrustedProxies=127.0.0.1", "PrincipalSharePercent=50");
+        await using ServiceAlone service = await ServiceAlone.StartAsync(
+            "EmbeddedMaxMegabytes=4",
+            "TrustedProxies=127.0.0.1",
+            "PrincipalSharePercent=50"
+        );
         Answer answer;
         int made = 0;
         do
@@ -84,8 +102,7 @@ public sealed class CallerShareTests
             string operations = string.Join(',', Enumerable.Range(made, 100).Select(i => $$$"""{"increment":{"counter":"c{{{i}}}"}}"""));
             answer = await service.Caller.PostAsync("/v1/transactions", $$"""{"then":[{{operations}}]}""", s_alice);
             made += 100;
-        }
-        while (answer.Status == System.Net.HttpStatusCode.OK);
+        } while (answer.Status == System.Net.HttpStatusCode.OK);
 
         answer.ExpectProblem(429, "quota-exceeded");
         Assert.Equal("stored bytes of one caller", answer.Text("what"));
@@ -127,7 +144,16 @@ public sealed class CallerShareTests
         string principals = Path.GetTempFileName();
         await File.WriteAllTextAsync(principals, """{"principals":[]}""");
         await using ServiceAlone service = await ServiceAlone.StartAsync("RequestsPerSecond=1", $"KeyFile={principals}");
-        (string Method, string Path)[] limited = [("POST", "/mcp"), ("GET", "/metrics"), ("GET", "/openapi.json"), ("GET", "/swagger/swagger-ui-bundle.js"), ("GET", "/console"), ("GET", "/none"), ("GET", "/v1/status")];
+        (string Method, string Path)[] limited =
+        [
+            ("POST", "/mcp"),
+            ("GET", "/metrics"),
+            ("GET", "/openapi.json"),
+            ("GET", "/swagger/swagger-ui-bundle.js"),
+            ("GET", "/console"),
+            ("GET", "/none"),
+            ("GET", "/v1/status"),
+        ];
 
         foreach ((string method, string path) in limited)
         {
@@ -138,18 +164,33 @@ public sealed class CallerShareTests
         File.Delete(principals);
     }
 
-    private static async Task<HttpStatusCode[]> AskOftenAsync(Caller caller, string method, string path) => await Task.WhenAll(
-        Enumerable.Range(0, 30).Select(async _ => (await caller.SendAsync(new HttpMethod(method), path, null, ("Authorization", "Bearer wrong"))).Status));
+    private static async Task<HttpStatusCode[]> AskOftenAsync(Caller caller, string method, string path) =>
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 30)
+                .Select(async _ => (await caller.SendAsync(new HttpMethod(method), path, null, ("Authorization", "Bearer wrong"))).Status)
+        );
 
-    private static CallerShares NewShares(GuardOptions guards, RequestDelegate next) => new(
-        next,
-        new CurrentSettings(new ApiOptions { Guards = guards, Coordination = new CoordinationOptions { MaxWaiters = 4 } }),
-        new UnreadAnswers(guards, TimeProvider.System, NullLogger<UnreadAnswers>.Instance));
+    private static CallerShares NewShares(GuardOptions guards, RequestDelegate next) =>
+        new(
+            next,
+            new CurrentSettings(
+                new ApiOptions
+                {
+                    Guards = guards,
+                    Coordination = new CoordinationOptions { MaxWaiters = 4 },
+                }
+            ),
+            new UnreadAnswers(guards, TimeProvider.System, NullLogger<UnreadAnswers>.Instance)
+        );
 
     /// <summary>A request that may wait.</summary>
     private static DefaultHttpContext NewRequest(string? principal)
     {
-        var context = new DefaultHttpContext { User = new ClaimsPrincipal(new ClaimsIdentity(principal is null ? [] : [new Claim(ClaimTypes.Name, principal)], "test")) };
+        var context = new DefaultHttpContext
+        {
+            User = new ClaimsPrincipal(new ClaimsIdentity(principal is null ? [] : [new Claim(ClaimTypes.Name, principal)], "test")),
+        };
         context.Request.Path = "/v1/locks/a/acquire";
         context.SetEndpoint(new Endpoint(null, new EndpointMetadataCollection(new MayWait()), null));
         return context;
@@ -162,8 +203,14 @@ public sealed class CallerShareTests
     {
         await client.ConnectAsync(address.Host, address.Port);
         NetworkStream stream = client.GetStream();
-        await stream.WriteAsync(Encoding.ASCII.GetBytes($"GET /v1/status HTTP/1.1\r\nHost: localhost\r\n{header.Name}: {header.Value}\r\n\r\n"));
+        await stream.WriteAsync(
+            Encoding.ASCII.GetBytes($"GET /v1/status HTTP/1.1\r\nHost: localhost\r\n{header.Name}: {header.Value}\r\n\r\n")
+        );
         byte[] answer = new byte[4096];
-        return Encoding.ASCII.GetString(answer, 0, await Eventually.CompletesAsync("there is an answer", stream.ReadAsync(answer).AsTask()));
+        return Encoding.ASCII.GetString(
+            answer,
+            0,
+            await Eventually.CompletesAsync("there is an answer", stream.ReadAsync(answer).AsTask())
+        );
     }
 }

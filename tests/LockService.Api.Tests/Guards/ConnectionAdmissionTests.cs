@@ -106,7 +106,9 @@ public sealed class ConnectionAdmissionTests
         (await service.Caller.GetAsync("/livez")).Expect(200);
         (await service.Caller.GetAsync("/readyz")).Expect(200);
         busy.ForEach(client => client.Dispose());
-        await Eventually.TrueAsync("there is room again", async () => (await service.Caller.GetAsync("/v1/status")).Status == HttpStatusCode.OK);
+        await Eventually.TrueAsync("there is room again", async () =>
+            (await service.Caller.GetAsync("/v1/status")).Status == HttpStatusCode.OK
+        );
     }
 
     [Fact]
@@ -129,9 +131,7 @@ public sealed class ConnectionAdmissionTests
     {
         try
         {
-            while (await client.GetStream().ReadAsync(new byte[1024]) > 0)
-            {
-            }
+            while (await client.GetStream().ReadAsync(new byte[1024]) > 0) { }
         }
         catch (IOException)
         {

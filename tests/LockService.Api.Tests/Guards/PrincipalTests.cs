@@ -16,7 +16,9 @@ public sealed class PrincipalTests(KeyedService service) : IClassFixture<KeyedSe
     {
         TestKey[] keys = await service.AddAsync(("audited", ["use locks/a*"]));
         Caller caller = keys[0].CallerOf(service);
-        string lease = (await caller.PostAsync("/v1/multilocks/acquire", """{"locks":[{"name":"a1"},{"name":"a2"}]}""")).Expect(200).Text("leaseId");
+        string lease = (await caller.PostAsync("/v1/multilocks/acquire", """{"locks":[{"name":"a1"},{"name":"a2"}]}"""))
+            .Expect(200)
+            .Text("leaseId");
         (await caller.PostAsync("/v1/multilocks/release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
         (await caller.PostAsync("/v1/multilocks/acquire", """{"locks":[{"name":"a1"},{"name":"b1"}]}""")).Expect(403);
 
@@ -63,7 +65,8 @@ public sealed class PrincipalTests(KeyedService service) : IClassFixture<KeyedSe
 
         Task<Answer> IncrementAsync() => owner.PostAsync("/v1/counters/f1/increment", null, ("Idempotency-Key", "key"));
 
-        static Task<Answer> ForgetAsync(Caller caller, string record) => caller.PostAsync("/v1/idempotency/forget", $$"""{"records":["{{record}}"]}""");
+        static Task<Answer> ForgetAsync(Caller caller, string record) =>
+            caller.PostAsync("/v1/idempotency/forget", $$"""{"records":["{{record}}"]}""");
     }
 
     private List<JsonObject> Lines() => [.. service.Process.AuditedRequests().Where(request => (string?)request["Principal"] == "audited")];

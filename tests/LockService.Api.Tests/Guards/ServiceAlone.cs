@@ -7,9 +7,7 @@ internal sealed class ServiceAlone : IAsyncDisposable
 {
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("lockservice-");
 
-    private ServiceAlone()
-    {
-    }
+    private ServiceAlone() { }
 
     internal ServiceProcess Process { get; private set; } = null!;
 
@@ -27,7 +25,12 @@ internal sealed class ServiceAlone : IAsyncDisposable
             ServiceProcess.BuiltAssembly,
             "",
             environment,
-            [$"--LockService:DataDirectory={service._data.FullName}", "--LockService:StoreDeadlineMs=20000", .. settings.Select(setting => $"--LockService:{setting}")]);
+            [
+                $"--LockService:DataDirectory={service._data.FullName}",
+                "--LockService:StoreDeadlineMs=20000",
+                .. settings.Select(setting => $"--LockService:{setting}"),
+            ]
+        );
         await service.Process.ReadyAsync();
         return service;
     }

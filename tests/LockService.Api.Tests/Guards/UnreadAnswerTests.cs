@@ -34,7 +34,10 @@ public sealed class UnreadAnswerTests
         Assert.Equal(0, (await service.Caller.GetAsync("/v1/queues/large")).Number("leased"));
         (await service.Caller.PostAsync("/v1/locks/a/acquire")).Expect(200);
         await Eventually.TrueAsync(
-            "the silent ones are cut off", async () => (await service.Caller.GetAsync(Messages)).Status == HttpStatusCode.OK, TimeSpan.FromMinutes(3));
+            "the silent ones are cut off",
+            async () => (await service.Caller.GetAsync(Messages)).Status == HttpStatusCode.OK,
+            TimeSpan.FromMinutes(3)
+        );
         silent.ForEach(client => client.Dispose());
     }
 
@@ -45,14 +48,22 @@ public sealed class UnreadAnswerTests
         await using ServiceAlone service = await ServiceAlone.StartAsync(["DOTNET_GCHeapHardLimit=0x10000000"], []);
         for (int i = 0; i < 8; i++)
         {
-            (await service.Caller.SendAsync(HttpMethod.Put, $"/v1/config/large-{i}", JsonSerializer.Serialize(new string('x', 500_000)))).Expect(201);
+            (
+                await service.Caller.SendAsync(HttpMethod.Put, $"/v1/config/large-{i}", JsonSerializer.Serialize(new string('x', 500_000)))
+            ).Expect(201);
         }
 
-        HttpStatusCode[] answers = await Task.WhenAll(Enumerable.Range(0, 300).Select(async _ =>
-        {
-            using HttpResponseMessage answer = await service.Process.Http.GetAsync(new Uri("/v1/config?values=true", UriKind.Relative));
-            return answer.StatusCode;
-        }));
+        HttpStatusCode[] answers = await Task.WhenAll(
+            Enumerable
+                .Range(0, 300)
+                .Select(async _ =>
+                {
+                    using HttpResponseMessage answer = await service.Process.Http.GetAsync(
+                        new Uri("/v1/config?values=true", UriKind.Relative)
+                    );
+                    return answer.StatusCode;
+                })
+        );
 
         Assert.All(answers, status => Assert.True(status is HttpStatusCode.OK or HttpStatusCode.TooManyRequests, $"{status}"));
         Assert.Contains(HttpStatusCode.OK, answers);

@@ -7,17 +7,32 @@ namespace LockService.Api.Tests.Histories;
 public sealed class ConfigCheckerTests
 {
     [Fact]
-    public void What_has_an_order_is_accepted() => Accepted(
-        Put(0, 10, "a", 1),
-        Put(5, 30, "c", 3),
-        Put(6, 20, "b", 2),
-        Read(15, 25, "b", 2),
-        Asked(ConfigCall.Replace, 30, 40, "d", 4) with { KnownVersion = 3, KnownBody = "c" },
-        Asked(ConfigCall.RollBack, 50, 60, "", 5) with { KnownVersion = 2 },
-        Read(61, 62, "b", 5),
-        Asked(ConfigCall.Remove, 70, 80, "", 0) with { Tag = 0 },
-        Read(81, 82, "", 0),
-        Asked(ConfigCall.Create, 90, 95, "e", 1) with { Tag = 100 });
+    public void What_has_an_order_is_accepted() =>
+        Accepted(
+            Put(0, 10, "a", 1),
+            Put(5, 30, "c", 3),
+            Put(6, 20, "b", 2),
+            Read(15, 25, "b", 2),
+            Asked(ConfigCall.Replace, 30, 40, "d", 4) with
+            {
+                KnownVersion = 3,
+                KnownBody = "c",
+            },
+            Asked(ConfigCall.RollBack, 50, 60, "", 5) with
+            {
+                KnownVersion = 2,
+            },
+            Read(61, 62, "b", 5),
+            Asked(ConfigCall.Remove, 70, 80, "", 0) with
+            {
+                Tag = 0,
+            },
+            Read(81, 82, "", 0),
+            Asked(ConfigCall.Create, 90, 95, "e", 1) with
+            {
+                Tag = 100,
+            }
+        );
 
     [Fact]
     public void What_nobody_knows_may_have_happened_or_not()
@@ -42,14 +57,33 @@ public sealed class ConfigCheckerTests
     public void A_read_of_what_was_before_is_found() => Rejected(Put(0, 10, "a", 1), Put(20, 30, "b", 2), Read(40, 50, "a", 1));
 
     [Fact]
-    public void Two_who_replace_the_same_state_are_found() => Rejected(
-        Put(0, 10, "a", 1),
-        Asked(ConfigCall.Replace, 20, 30, "b", 2) with { KnownVersion = 1, KnownBody = "a" },
-        Asked(ConfigCall.Replace, 20, 30, "c", 3) with { KnownVersion = 1, KnownBody = "a" });
+    public void Two_who_replace_the_same_state_are_found() =>
+        Rejected(
+            Put(0, 10, "a", 1),
+            Asked(ConfigCall.Replace, 20, 30, "b", 2) with
+            {
+                KnownVersion = 1,
+                KnownBody = "a",
+            },
+            Asked(ConfigCall.Replace, 20, 30, "c", 3) with
+            {
+                KnownVersion = 1,
+                KnownBody = "a",
+            }
+        );
 
     [Fact]
-    public void A_refusal_without_a_reason_is_found() => Rejected(
-        Put(0, 10, "a", 1), Asked(ConfigCall.Replace, 20, 30, "b", 0) with { KnownVersion = 1, KnownBody = "a", Outcome = CallOutcome.Refused, Tag = 0 });
+    public void A_refusal_without_a_reason_is_found() =>
+        Rejected(
+            Put(0, 10, "a", 1),
+            Asked(ConfigCall.Replace, 20, 30, "b", 0) with
+            {
+                KnownVersion = 1,
+                KnownBody = "a",
+                Outcome = CallOutcome.Refused,
+                Tag = 0,
+            }
+        );
 
     [Fact]
     public void An_entity_tag_that_falls_is_found() => Rejected(Put(0, 10, "a", 1) with { Tag = 9 }, Put(20, 30, "b", 2) with { Tag = 8 });
@@ -63,22 +97,35 @@ public sealed class ConfigCheckerTests
         Assert.NotEmpty(Watched(5, 7));
     }
 
-    private static IReadOnlyList<string> Watched(params long[] tags) => ConfigChecker.Check(
-        [], [.. tags.Select(tag => new ConfigSighting("w", "k", tag))], new Dictionary<string, long> { ["k"] = 9 }).Violations;
+    private static IReadOnlyList<string> Watched(params long[] tags) =>
+        ConfigChecker
+            .Check([], [.. tags.Select(tag => new ConfigSighting("w", "k", tag))], new Dictionary<string, long> { ["k"] = 9 })
+            .Violations;
 
     private static void Accepted(params ConfigOperation[] operations) => Assert.Empty(Check(operations));
 
     private static void Rejected(params ConfigOperation[] operations) => Assert.NotEmpty(Check(operations));
 
-    private static IReadOnlyList<string> Check(ConfigOperation[] operations) => ConfigChecker.Check(operations, [], new Dictionary<string, long>()).Violations;
+    private static IReadOnlyList<string> Check(ConfigOperation[] operations) =>
+        ConfigChecker.Check(operations, [], new Dictionary<string, long>()).Violations;
 
-    private static ConfigOperation Put(int invoked, int completed, string body, long version) => Asked(ConfigCall.Put, invoked, completed, body, version);
+    private static ConfigOperation Put(int invoked, int completed, string body, long version) =>
+        Asked(ConfigCall.Put, invoked, completed, body, version);
 
-    private static ConfigOperation Read(int invoked, int completed, string body, long version) => Asked(ConfigCall.Read, invoked, completed, body, version);
+    private static ConfigOperation Read(int invoked, int completed, string body, long version) =>
+        Asked(ConfigCall.Read, invoked, completed, body, version);
 
     /// <summary>Entity tags are those of a key that is never removed.</summary>
-    private static ConfigOperation Asked(ConfigCall call, int invoked, int completed, string body, long version) => new()
-    {
-        Key = "k", Call = call, Invoked = Ms(invoked), Completed = Ms(completed), Outcome = CallOutcome.Done, Body = body, Version = version, Tag = version,
-    };
+    private static ConfigOperation Asked(ConfigCall call, int invoked, int completed, string body, long version) =>
+        new()
+        {
+            Key = "k",
+            Call = call,
+            Invoked = Ms(invoked),
+            Completed = Ms(completed),
+            Outcome = CallOutcome.Done,
+            Body = body,
+            Version = version,
+            Tag = version,
+        };
 }

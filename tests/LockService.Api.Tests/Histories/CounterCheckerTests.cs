@@ -7,8 +7,17 @@ namespace LockService.Api.Tests.Histories;
 public sealed class CounterCheckerTests
 {
     [Fact]
-    public void A_counter_that_counts_is_accepted() => Accepted(
-        last: 4, Increment(0, 10, 1), Increment(5, 30, 3), Increment(6, 20, 2), Read(0, 3, 0), Read(15, 25, 3), Unknown(30, 40), Increment(50, 60, 4));
+    public void A_counter_that_counts_is_accepted() =>
+        Accepted(
+            last: 4,
+            Increment(0, 10, 1),
+            Increment(5, 30, 3),
+            Increment(6, 20, 2),
+            Read(0, 3, 0),
+            Read(15, 25, 3),
+            Unknown(30, 40),
+            Increment(50, 60, 4)
+        );
 
     [Fact]
     public void A_value_that_two_increments_have_is_found() => Rejected(last: 2, Increment(0, 10, 1), Increment(5, 15, 1));
@@ -24,8 +33,12 @@ public sealed class CounterCheckerTests
     }
 
     [Fact]
-    public void A_read_that_misses_what_was_done_before_is_found() => Assert.NotEmpty(
-        CounterChecker.Check(Recorded(Increment(0, 10, 1), Increment(0, 20, 2), Read(12, 15, 0)), new Dictionary<string, long> { ["c"] = 2 }).Violations);
+    public void A_read_that_misses_what_was_done_before_is_found() =>
+        Assert.NotEmpty(
+            CounterChecker
+                .Check(Recorded(Increment(0, 10, 1), Increment(0, 20, 2), Read(12, 15, 0)), new Dictionary<string, long> { ["c"] = 2 })
+                .Violations
+        );
 
     [Fact]
     public void A_read_of_more_than_was_sent_is_found() => Rejected(last: 2, Increment(0, 10, 1), Increment(11, 30, 2), Read(12, 15, 3));
@@ -52,14 +65,27 @@ public sealed class CounterCheckerTests
     public void A_counter_that_was_not_read_in_the_end_is_found() =>
         Assert.Single(CounterChecker.Check(Recorded(Increment(0, 10, 1)), new Dictionary<string, long>()).Violations);
 
-    private static CounterOperation Increment(int invoked, int completed, params long[] values) => new()
-    {
-        Counter = "c", Invoked = Ms(invoked), Completed = Ms(completed), Outcome = CallOutcome.Done, Values = values,
-    };
+    private static CounterOperation Increment(int invoked, int completed, params long[] values) =>
+        new()
+        {
+            Counter = "c",
+            Invoked = Ms(invoked),
+            Completed = Ms(completed),
+            Outcome = CallOutcome.Done,
+            Values = values,
+        };
 
-    private static CounterOperation Read(int invoked, int completed, long value) => Increment(invoked, completed, value) with { IsRead = true };
+    private static CounterOperation Read(int invoked, int completed, long value) =>
+        Increment(invoked, completed, value) with
+        {
+            IsRead = true,
+        };
 
-    private static CounterOperation Unknown(int invoked, int completed) => Increment(invoked, completed) with { Outcome = CallOutcome.Unknown };
+    private static CounterOperation Unknown(int invoked, int completed) =>
+        Increment(invoked, completed) with
+        {
+            Outcome = CallOutcome.Unknown,
+        };
 
     private static void Accepted(long last, params CounterOperation[] operations) =>
         Assert.Empty(CounterChecker.Check(Recorded(operations), new Dictionary<string, long> { ["c"] = last }).Violations);

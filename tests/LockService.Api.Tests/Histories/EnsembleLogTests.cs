@@ -30,11 +30,28 @@ public sealed class EnsembleLogTests
 
     [Fact]
     public void What_only_one_member_still_has_counts() =>
-        Assert.Equal(3, EnsembleLog.Merge([[At(1), At(2), At(3)], [At(2), At(3)], [At(3)]]).Transactions.Count);
+        Assert.Equal(
+            3,
+            EnsembleLog
+                .Merge([
+                    [At(1), At(2), At(3)],
+                    [At(2), At(3)],
+                    [At(3)],
+                ])
+                .Transactions.Count
+        );
 
     [Fact]
     public void A_transaction_that_is_not_the_same_in_all_logs_is_found() =>
-        Assert.Single(EnsembleLog.Merge([[At(1)], [At(1)], [new LoggedTransaction(1, [new LoggedChange("/other", "")])]]).Violations);
+        Assert.Single(
+            EnsembleLog
+                .Merge([
+                    [At(1)],
+                    [At(1)],
+                    [new LoggedTransaction(1, [new LoggedChange("/other", "")])],
+                ])
+                .Violations
+        );
 
     [Theory]
     [InlineData(new long[] { 1, 4 }, new long[] { }, 2)]

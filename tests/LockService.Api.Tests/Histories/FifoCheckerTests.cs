@@ -11,7 +11,8 @@ public sealed class FifoCheckerTests
         Accepted(Grant("a", 0, 100, 1), Grant("b", 20, 200, 2), Seen(10, 15, "a"), Seen(25, 30, "a", "b"), Grant("c", 40, 300, 3));
 
     [Fact]
-    public void A_waiter_that_was_not_seen_before_proves_nothing() => Accepted(Grant("a", 0, 200, 2), Seen(10, 15, "a"), Grant("b", 14, 100, 1));
+    public void A_waiter_that_was_not_seen_before_proves_nothing() =>
+        Accepted(Grant("a", 0, 200, 2), Seen(10, 15, "a"), Grant("b", 14, 100, 1));
 
     [Fact]
     public void A_later_one_that_is_served_first_is_found()
@@ -22,10 +23,12 @@ public sealed class FifoCheckerTests
     }
 
     [Fact]
-    public void One_who_stood_behind_and_is_served_first_is_found() => Rejected(Grant("a", 0, 200, 2), Grant("b", 0, 100, 1), Seen(10, 15, "a", "b"));
+    public void One_who_stood_behind_and_is_served_first_is_found() =>
+        Rejected(Grant("a", 0, 200, 2), Grant("b", 0, 100, 1), Seen(10, 15, "a", "b"));
 
     [Fact]
-    public void Readers_may_pass_each_other() => Accepted(Grant("a", 0, 200, 2).Shared(), Seen(10, 15, "a"), Grant("b", 20, 100, 1).Shared());
+    public void Readers_may_pass_each_other() =>
+        Accepted(Grant("a", 0, 200, 2).Shared(), Seen(10, 15, "a"), Grant("b", 20, 100, 1).Shared());
 
     [Fact]
     public void Only_callers_of_another_priority_may_pass()

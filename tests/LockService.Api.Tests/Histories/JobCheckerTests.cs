@@ -8,7 +8,16 @@ public sealed class JobCheckerTests
 {
     private static readonly JobCaller s_first = Run("a", 0, 100, 200);
     private static readonly JobCaller s_killed = s_first with { ExitCode = null, IsDone = false };
-    private static readonly JobCaller s_told = new() { Job = "report", Name = "b", Invoked = Ms(300), Ended = Ms(310), Closed = Ms(1000), ExitCode = 0, RunBy = "a" };
+    private static readonly JobCaller s_told = new()
+    {
+        Job = "report",
+        Name = "b",
+        Invoked = Ms(300),
+        Ended = Ms(310),
+        Closed = Ms(1000),
+        ExitCode = 0,
+        RunBy = "a",
+    };
 
     [Fact]
     public void A_job_that_one_runs_and_the_others_hear_of_is_accepted() => Accepted(s_first, s_told);
@@ -44,12 +53,22 @@ public sealed class JobCheckerTests
     [Fact]
     public void Who_has_nothing_to_say_for_itself_is_found() => Rejected(s_first, s_told with { RunBy = null });
 
-    private static JobCaller Run(string name, int invoked, int from, int to) => new()
-    {
-        Job = "report", Name = name, Invoked = Ms(invoked), Ended = Ms(to + 10), Closed = Ms(1000), Work = (Ms(from), Ms(to)), IsDone = true, ExitCode = 0,
-    };
+    private static JobCaller Run(string name, int invoked, int from, int to) =>
+        new()
+        {
+            Job = "report",
+            Name = name,
+            Invoked = Ms(invoked),
+            Ended = Ms(to + 10),
+            Closed = Ms(1000),
+            Work = (Ms(from), Ms(to)),
+            IsDone = true,
+            ExitCode = 0,
+        };
 
-    private static void Accepted(params JobCaller[] callers) => Assert.Empty(JobChecker.Check(callers, early: Ms(100), late: (_, _) => Ms(500)).Violations);
+    private static void Accepted(params JobCaller[] callers) =>
+        Assert.Empty(JobChecker.Check(callers, early: Ms(100), late: (_, _) => Ms(500)).Violations);
 
-    private static void Rejected(params JobCaller[] callers) => Assert.Single(JobChecker.Check(callers, early: Ms(100), late: (_, _) => Ms(500)).Violations);
+    private static void Rejected(params JobCaller[] callers) =>
+        Assert.Single(JobChecker.Check(callers, early: Ms(100), late: (_, _) => Ms(500)).Violations);
 }

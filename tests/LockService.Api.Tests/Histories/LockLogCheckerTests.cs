@@ -10,13 +10,15 @@ public sealed class LockLogCheckerTests
     private const string Lock = $"{Parent}/l";
 
     [Fact]
-    public void A_lock_that_is_free_one_that_is_handed_over_and_one_that_was_forgotten_are_accepted() => Accepted(
-        new(1, [Queue("a"), Begin("a")]),
-        new(2, [Queue("a:1", "b", "c")]),
-        new(3, [Queue("b", "c"), End("a"), Begin("b")]),
-        new(4, [Queue("c"), End("b"), Begin("c")]),
-        new(5, [End("c"), End()]),
-        new(6, [Queue("d"), Begin("d")]));
+    public void A_lock_that_is_free_one_that_is_handed_over_and_one_that_was_forgotten_are_accepted() =>
+        Accepted(
+            new(1, [Queue("a"), Begin("a")]),
+            new(2, [Queue("a:1", "b", "c")]),
+            new(3, [Queue("b", "c"), End("a"), Begin("b")]),
+            new(4, [Queue("c"), End("b"), Begin("c")]),
+            new(5, [End("c"), End()]),
+            new(6, [Queue("d"), Begin("d")])
+        );
 
     [Fact]
     public void Two_holders_are_found()
@@ -48,10 +50,12 @@ public sealed class LockLogCheckerTests
     }
 
     [Fact]
-    public void Who_asks_again_keeps_its_place() => Accepted(
-        new(1, [Queue("a"), Begin("a")]),
-        new(2, [Queue("a:1", "b1", "c", "b2")]),
-        new(3, [Queue("b2", "c"), End("a"), Begin("b2")]));
+    public void Who_asks_again_keeps_its_place() =>
+        Accepted(
+            new(1, [Queue("a"), Begin("a")]),
+            new(2, [Queue("a:1", "b1", "c", "b2")]),
+            new(3, [Queue("b2", "c"), End("a"), Begin("b2")])
+        );
 
     [Fact]
     public void Readers_pass_only_a_reader_whose_turn_has_come_and_who_waits_for_other_locks()
@@ -87,16 +91,24 @@ public sealed class LockLogCheckerTests
     /// Who has the lock: a letter for its owner each, with + for a shared lock, ! for a lock delay, and the fencing token if it is from an earlier transaction.
     /// </param>
     /// <param name="waiters">Who waits: the same, with + for a shared lock, ? for one whose caller may have gone, * for one whose turn has come here but not elsewhere.</param>
-    private static LoggedChange Queue(string holders, params string[] waiters) => new(
-        Lock,
-        $$"""
-        {"holders":[{{string.Join(',', holders.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Holder))}}],
-         "waiters":[{{string.Join(',', waiters.Select(one => $$"""{"node":"{{one.TrimEnd('+', '?', '*')}}","lease":{"owner":"{{one[0]}}","mode":{{Flag(one, '+')}}},"isPaused":{{Is(one, '?')}},"isCalled":{{Is(one, '*')}}}"""))}}]}
-        """);
+    private static LoggedChange Queue(string holders, params string[] waiters) =>
+        new(
+            Lock,
+            $$"""
+            {"holders":[{{string.Join(',', holders.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Holder))}}],
+             "waiters":[{{string.Join(
+                ',',
+                waiters.Select(one =>
+                    $$"""{"node":"{{one.TrimEnd('+', '?', '*')}}","lease":{"owner":"{{one[0]}}","mode":{{Flag(one, '+')}}},"isPaused":{{Is(one, '?')}},"isCalled":{{Is(one, '*')}}}"""
+                )
+            )}}]}
+            """
+        );
 
-    private static string Holder(string one) => one.Split(':') is var parts
-        ? $$"""{"node":"{{parts[0].TrimEnd('+')}}","owner":"{{one[0]}}","mode":{{Flag(one, '+')}},"isDelay":{{Is(one, '!')}},"token":{{parts.ElementAtOrDefault(1) ?? "0"}}}"""
-        : "";
+    private static string Holder(string one) =>
+        one.Split(':') is var parts
+            ? $$"""{"node":"{{parts[0].TrimEnd('+')}}","owner":"{{one[0]}}","mode":{{Flag(one, '+')}},"isDelay":{{Is(one, '!')}},"token":{{parts.ElementAtOrDefault(1) ?? "0"}}}"""
+            : "";
 
     private static int Flag(string text, char mark) => text.Contains(mark, StringComparison.Ordinal) ? 1 : 0;
 

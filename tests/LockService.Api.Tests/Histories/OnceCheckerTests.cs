@@ -18,7 +18,11 @@ public sealed class OnceCheckerTests
 
     [Fact]
     public void A_removal_ends_the_turn_of_whoever_computes() =>
-        Accepted([Turn(1, 0, 500, published: 500) with { Outcome = CallOutcome.Refused }, Turn(2, 250, 300, published: 310)], [], [s_removal]);
+        Accepted(
+            [Turn(1, 0, 500, published: 500) with { Outcome = CallOutcome.Refused }, Turn(2, 250, 300, published: 310)],
+            [],
+            [s_removal]
+        );
 
     [Fact]
     public void A_value_that_was_published_after_the_lease_is_found()
@@ -55,17 +59,18 @@ public sealed class OnceCheckerTests
     private static ValueRead Read(string value, int invoked, int completed) => new("k", value, Ms(invoked), Ms(completed));
 
     /// <summary>Publishes its token within 10 ms, for a second.</summary>
-    private static LoaderTurn Turn(long token, int granted, int until, int published) => new()
-    {
-        Key = "k",
-        Token = token,
-        Invoked = Ms(granted),
-        Granted = Ms(granted),
-        Until = Ms(until),
-        Value = $"{token}",
-        Outcome = CallOutcome.Done,
-        PublishInvoked = Ms(published),
-        PublishCompleted = Ms(published + 10),
-        Keep = Ms(1_000),
-    };
+    private static LoaderTurn Turn(long token, int granted, int until, int published) =>
+        new()
+        {
+            Key = "k",
+            Token = token,
+            Invoked = Ms(granted),
+            Granted = Ms(granted),
+            Until = Ms(until),
+            Value = $"{token}",
+            Outcome = CallOutcome.Done,
+            PublishInvoked = Ms(published),
+            PublishCompleted = Ms(published + 10),
+            Keep = Ms(1_000),
+        };
 }

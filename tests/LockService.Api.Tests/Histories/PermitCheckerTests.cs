@@ -9,7 +9,8 @@ public sealed class PermitCheckerTests
     private const string Parent = "/lockservice/semaphores";
 
     [Fact]
-    public void As_many_as_there_are_permits_are_accepted() => Accepted(Set(2, 1), Take("a", 0, 10, 5), Take("b", 0, 10, 6), Release("a", 20, 30), Take("c", 20, 40, 7));
+    public void As_many_as_there_are_permits_are_accepted() =>
+        Accepted(Set(2, 1), Take("a", 0, 10, 5), Take("b", 0, 10, 6), Release("a", 20, 30), Take("c", 20, 40, 7));
 
     [Fact]
     public void One_holder_too_many_is_found()
@@ -31,7 +32,13 @@ public sealed class PermitCheckerTests
     public void A_member_that_two_have_is_found()
     {
         PermitChange pool = Set(2, 1) with { Members = ["x", "y"] };
-        Accepted(pool, Take("a", 0, 10, 5, members: "x"), Take("b", 0, 10, 6, members: "y"), Release("a", 20, 30), Take("c", 20, 40, 7, members: "x"));
+        Accepted(
+            pool,
+            Take("a", 0, 10, 5, members: "x"),
+            Take("b", 0, 10, 6, members: "y"),
+            Release("a", 20, 30),
+            Take("c", 20, 40, 7, members: "x")
+        );
         Rejected(pool, Take("a", 0, 10, 5, members: "x"), Take("b", 0, 10, 6, members: "x"));
         Rejected(pool, Take("a", 0, 10, 5, members: "z"));
     }
@@ -54,7 +61,12 @@ public sealed class PermitCheckerTests
     }
 
     private static LockOperation Take(string owner, int invoked, int completed, long token, int permits = 1, params string[] members) =>
-        Grant(owner, invoked, completed, token) with { Permits = permits, Members = members, Shared = true };
+        Grant(owner, invoked, completed, token) with
+        {
+            Permits = permits,
+            Members = members,
+            Shared = true,
+        };
 
     private static PermitChange Set(int limit, long? version) => new("l", default, limit, null, version);
 
@@ -75,17 +87,31 @@ public sealed class PermitCheckerTests
         var tokens = new Dictionary<char, int>();
         LoggedTransaction[] log =
         [
-            .. queues.Select((queue, i) =>
-            {
-                string[][] sides = [.. queue.Split('|').Append("").Select(side => side.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
-                string[] begun = [.. sides[0].Where(one => tokens.TryAdd(one[0], i + 10))];
-                string holders = string.Join(',', sides[0].Select(one =>
-                    $$"""{"node":"{{one[0]}}","owner":"{{one[0]}}","mode":1,"permits":{{one[1]}},"members":[{{(one.Length > 2 ? $"\"{one[2]}\"" : "")}}],"token":{{tokens[one[0]]}}}"""));
-                string waiters = string.Join(',', sides[1].Select(one => $$"""{"lease":{"owner":"{{one[0]}}"},"node":"{{one[0]}}"}"""));
-                return new LoggedTransaction(
-                    i + 10,
-                    [new($"{Parent}/l", $$"""{"holders":[{{holders}}],"waiters":[{{waiters}}]}"""), .. begun.Select(one => new LoggedChange($"{Parent}/l/{one[0]}", "{}"))]);
-            }),
+            .. queues.Select(
+                (queue, i) =>
+                {
+                    string[][] sides =
+                    [
+                        .. queue.Split('|').Append("").Select(side => side.Split(' ', StringSplitOptions.RemoveEmptyEntries)),
+                    ];
+                    string[] begun = [.. sides[0].Where(one => tokens.TryAdd(one[0], i + 10))];
+                    string holders = string.Join(
+                        ',',
+                        sides[0]
+                            .Select(one =>
+                                $$"""{"node":"{{one[0]}}","owner":"{{one[0]}}","mode":1,"permits":{{one[1]}},"members":[{{(one.Length > 2 ? $"\"{one[2]}\"" : "")}}],"token":{{tokens[one[0]]}}}"""
+                            )
+                    );
+                    string waiters = string.Join(',', sides[1].Select(one => $$"""{"lease":{"owner":"{{one[0]}}"},"node":"{{one[0]}}"}"""));
+                    return new LoggedTransaction(
+                        i + 10,
+                        [
+                            new($"{Parent}/l", $$"""{"holders":[{{holders}}],"waiters":[{{waiters}}]}"""),
+                            .. begun.Select(one => new LoggedChange($"{Parent}/l/{one[0]}", "{}")),
+                        ]
+                    );
+                }
+            ),
         ];
         return PermitLogChecker.Check(log, Parent, History(), changes).Violations;
     }

@@ -22,7 +22,8 @@ public sealed class RateLimitCheckerTests
         Assert.NotEmpty(Check(0, [.. Enumerable.Range(0, 20).Select(i => (900 + (i * 10), 900 + (i * 10), 1L))]));
 
     [Fact]
-    public void What_may_have_been_granted_earlier_or_later_counts_for_the_service() => Assert.Empty(Check(0, (0, 0, 2), (0, 100, 1), (50, 400, 1)));
+    public void What_may_have_been_granted_earlier_or_later_counts_for_the_service() =>
+        Assert.Empty(Check(0, (0, 0, 2), (0, 100, 1), (50, 400, 1)));
 
     [Fact]
     public void What_is_a_little_too_early_is_found_unless_it_is_tolerated()
@@ -43,8 +44,20 @@ public sealed class RateLimitCheckerTests
         Assert.NotEmpty(Check(s_strict, 0, (0, 0, 10), (1_000, 1_000, 10), (1_999, 1_999, 1)));
     }
 
-    private static IReadOnlyList<string> Check(int tolerance, params (int Earliest, int Latest, long Cost)[] grants) => Check(s_terms, tolerance, grants);
+    private static IReadOnlyList<string> Check(int tolerance, params (int Earliest, int Latest, long Cost)[] grants) =>
+        Check(s_terms, tolerance, grants);
 
-    private static IReadOnlyList<string> Check(RateLimitTerms terms, int tolerance, params (int Earliest, int Latest, long Cost)[] grants) => RateLimitChecker.Check(
-        [.. grants.Select(grant => new RateLimitGrant(Ms(grant.Earliest), Ms(grant.Latest), grant.Cost))], terms, drift: 0, Ms(tolerance)).Violations;
+    private static IReadOnlyList<string> Check(
+        RateLimitTerms terms,
+        int tolerance,
+        params (int Earliest, int Latest, long Cost)[] grants
+    ) =>
+        RateLimitChecker
+            .Check(
+                [.. grants.Select(grant => new RateLimitGrant(Ms(grant.Earliest), Ms(grant.Latest), grant.Cost))],
+                terms,
+                drift: 0,
+                Ms(tolerance)
+            )
+            .Violations;
 }

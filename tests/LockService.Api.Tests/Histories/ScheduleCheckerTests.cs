@@ -12,7 +12,8 @@ public sealed class ScheduleCheckerTests
     [InlineData(false, new[] { 5, 31, 35 }, 40)]
     [InlineData(true, new[] { 5, 35 }, 40)]
     [InlineData(true, new int[0], 25)]
-    public void Each_time_has_a_message_unless_it_was_missed(bool skips, int[] messages, int next) => Assert.Empty(Check(skips, messages, next));
+    public void Each_time_has_a_message_unless_it_was_missed(bool skips, int[] messages, int next) =>
+        Assert.Empty(Check(skips, messages, next));
 
     [Theory]
     [InlineData(false, new[] { 5, 6 }, 10)]
@@ -22,8 +23,13 @@ public sealed class ScheduleCheckerTests
     [InlineData(true, new[] { 5, 15 }, 20)]
     public void A_message_too_many_or_too_few_is_found(bool skips, int[] messages, int next) => Assert.Single(Check(skips, messages, next));
 
-    private static IReadOnlyList<string> Check(bool skips, int[] messages, int next) => ScheduleChecker.Check(
-        [new ScheduleHistory(At(5), TimeSpan.FromSeconds(5), skips, [.. messages.Select(At)], At(next), At(next - 1))], s_tolerance).Violations;
+    private static IReadOnlyList<string> Check(bool skips, int[] messages, int next) =>
+        ScheduleChecker
+            .Check(
+                [new ScheduleHistory(At(5), TimeSpan.FromSeconds(5), skips, [.. messages.Select(At)], At(next), At(next - 1))],
+                s_tolerance
+            )
+            .Violations;
 
     private static DateTimeOffset At(int second) => DateTimeOffset.UnixEpoch.AddSeconds(second);
 }

@@ -7,8 +7,14 @@ namespace LockService.Api.Tests.Histories;
 public sealed class TokenCheckerTests
 {
     [Fact]
-    public void Rising_tokens_are_accepted() => Accepted(
-        Grant("a", 0, 10, 1), Renewal("a", 20, 30, 1), Grant("b", 20, 30, 2).Shared(), Grant("c", 20, 30, 2).Shared(), Grant("d", 40, 50, 3));
+    public void Rising_tokens_are_accepted() =>
+        Accepted(
+            Grant("a", 0, 10, 1),
+            Renewal("a", 20, 30, 1),
+            Grant("b", 20, 30, 2).Shared(),
+            Grant("c", 20, 30, 2).Shared(),
+            Grant("d", 40, 50, 3)
+        );
 
     [Fact]
     public void Grants_at_the_same_time_may_have_tokens_in_any_order() => Accepted(Grant("a", 0, 10, 2), Grant("b", 5, 20, 1));

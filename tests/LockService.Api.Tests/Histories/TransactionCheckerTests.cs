@@ -6,8 +6,8 @@ namespace LockService.Api.Tests.Histories;
 public sealed class TransactionCheckerTests
 {
     [Fact]
-    public void Transfers_that_keep_the_sum_are_accepted() => Assert.Empty(Check(
-        Seen(0, 100, 100), Moved(1, 30, 70, 130), Seen(1, 70, 130), Moved(2, -5, 75, 125), Seen(4, 0, 200)));
+    public void Transfers_that_keep_the_sum_are_accepted() =>
+        Assert.Empty(Check(Seen(0, 100, 100), Moved(1, 30, 70, 130), Seen(1, 70, 130), Moved(2, -5, 75, 125), Seen(4, 0, 200)));
 
     [Fact]
     public void Half_a_transfer_is_found()
@@ -25,7 +25,12 @@ public sealed class TransactionCheckerTests
     [Fact]
     public void Each_message_has_one_result()
     {
-        var sent = new Dictionary<string, CallOutcome> { ["a"] = CallOutcome.Done, ["b"] = CallOutcome.Unknown, ["c"] = CallOutcome.Refused };
+        var sent = new Dictionary<string, CallOutcome>
+        {
+            ["a"] = CallOutcome.Done,
+            ["b"] = CallOutcome.Unknown,
+            ["c"] = CallOutcome.Refused,
+        };
         Assert.Empty(ResultChecker.Check(sent, ["a"], 1).Violations);
         Assert.Empty(ResultChecker.Check(sent, ["b", "a"], 2).Violations);
         Assert.NotEmpty(ResultChecker.Check(sent, ["b"], 1).Violations);
@@ -34,7 +39,8 @@ public sealed class TransactionCheckerTests
         Assert.NotEmpty(ResultChecker.Check(sent, ["a", "b"], 1).Violations);
     }
 
-    private static IReadOnlyList<string> Check(params Transfer[] transfers) => TransferChecker.Check(transfers, accounts: 2, sum: 200).Violations;
+    private static IReadOnlyList<string> Check(params Transfer[] transfers) =>
+        TransferChecker.Check(transfers, accounts: 2, sum: 200).Violations;
 
     private static Transfer Seen(long number, long one, long other) => new(number, null, Both(one, other));
 

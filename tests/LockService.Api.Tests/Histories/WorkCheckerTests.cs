@@ -13,13 +13,15 @@ public sealed class WorkCheckerTests
     public WorkCheckerTests() => _history = new WorkHistory(clock: _clock);
 
     [Fact]
-    public void A_partition_that_goes_from_one_to_the_next_is_accepted() => Accepted(Span("a", 1, 0, 10), Span("b", 2, 10, 20), Span("b", 2, 30, 40));
+    public void A_partition_that_goes_from_one_to_the_next_is_accepted() =>
+        Accepted(Span("a", 1, 0, 10), Span("b", 2, 10, 20), Span("b", 2, 30, 40));
 
     [Fact]
     public void Two_members_at_one_moment_are_found() => Rejected(Span("a", 1, 0, 10), Span("b", 2, 9, 20));
 
     [Fact]
-    public void A_member_within_the_time_of_another_one_does_not_hide_a_third() => Rejected(2, Span("a", 1, 0, 30), Span("b", 2, 5, 6), Span("c", 3, 10, 20));
+    public void A_member_within_the_time_of_another_one_does_not_hide_a_third() =>
+        Rejected(2, Span("a", 1, 0, 30), Span("b", 2, 5, 6), Span("c", 3, 10, 20));
 
     [Fact]
     public void A_token_that_does_not_rise_is_found()
@@ -42,7 +44,12 @@ public sealed class WorkCheckerTests
 
         Assert.Empty(member.Work);
         Assert.Equal(
-            [new WorkSpan("g", 2, 5, "a", TimeSpan.Zero, TimeSpan.FromSeconds(1)), new WorkSpan("g", 1, 5, "a", TimeSpan.Zero, TimeSpan.FromSeconds(10))], _history.Spans);
+            [
+                new WorkSpan("g", 2, 5, "a", TimeSpan.Zero, TimeSpan.FromSeconds(1)),
+                new WorkSpan("g", 1, 5, "a", TimeSpan.Zero, TimeSpan.FromSeconds(10)),
+            ],
+            _history.Spans
+        );
     }
 
     private static WorkSpan Span(string member, long token, int from, int until) =>

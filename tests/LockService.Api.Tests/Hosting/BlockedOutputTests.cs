@@ -16,11 +16,16 @@ public sealed class BlockedOutputTests : IDisposable
         // A pipe that is open at both ends and read at none.
         string[] unread = ["sh", "-c", """mkfifo "$0" && exec "$@" 1<>"$0" """, Path.Combine(_directory.FullName, "output")];
         await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly, "", unread,
+            ServiceProcess.BuiltAssembly,
+            "",
+            unread,
             [
-                $"--LockService:DataDirectory={Path.Combine(_directory.FullName, "data")}", "--LockService:StoreDeadlineMs=20000",
-                "--Logging:LogLevel:Default=Debug", "--Logging:LogLevel:Microsoft.AspNetCore=Debug",
-            ]);
+                $"--LockService:DataDirectory={Path.Combine(_directory.FullName, "data")}",
+                "--LockService:StoreDeadlineMs=20000",
+                "--Logging:LogLevel:Default=Debug",
+                "--Logging:LogLevel:Microsoft.AspNetCore=Debug",
+            ]
+        );
         await service.ReadyAsync();
         var caller = new Caller(service.Http);
 

@@ -21,32 +21,63 @@ public sealed class CheckCommandTests : IDisposable
         using X509Certificate2 own = authority.IssueClient("service");
         CertificateAuthority.WritePem(own, $"{_directory}/own.pem", $"{_directory}/own.key");
         await File.WriteAllTextAsync($"{_directory}/ca.pem", authority.Certificate.ExportCertificatePem());
-        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions
-        {
-            Authority = authority, TickTimeMs = 10_000, Config = new Dictionary<string, string> { ["minSessionTimeout"] = "40000", ["maxSessionTimeout"] = "60000" },
-        });
+        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(
+            new ZooKeeperServerOptions
+            {
+                Authority = authority,
+                TickTimeMs = 10_000,
+                Config = new Dictionary<string, string> { ["minSessionTimeout"] = "40000", ["maxSessionTimeout"] = "60000" },
+            }
+        );
         await using var admin = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(server.ConnectString) });
         await admin.CreateAsync("/closed", acl: [new Acl(Permissions.Read, "world", "anyone")]);
 
         Says(
             await CheckAsync([], $"ZooKeeper={server.ConnectString}", "SessionTimeoutMs=30000", "ZooKeeperMegabytes=1024"),
             0,
-            "warning .* session timeout of 40000 ms", "warning .* tick time of 10000 ms", "warning .* has a heap of", "warning .* open to the world", "warning .* single server",
-            ".* A write to ZooKeeper's disks takes");
+            "warning .* session timeout of 40000 ms",
+            "warning .* tick time of 10000 ms",
+            "warning .* has a heap of",
+            "warning .* open to the world",
+            "warning .* single server",
+            ".* A write to ZooKeeper's disks takes"
+        );
         Says(
             await CheckAsync(
-                [], $"ZooKeeper=localhost:{server.SecurePort}", "SessionTimeoutMs=60000", "ZooKeeperTls=true", $"ZooKeeperAuthorityFile={_directory}/ca.pem",
-                $"ZooKeeperCertificateFile={_directory}/own.pem", $"ZooKeeperKeyFile={_directory}/own.key", "ZooKeeperDigestUser=locks", "ZooKeeperDigestPassword=secret"),
+                [],
+                $"ZooKeeper=localhost:{server.SecurePort}",
+                "SessionTimeoutMs=60000",
+                "ZooKeeperTls=true",
+                $"ZooKeeperAuthorityFile={_directory}/ca.pem",
+                $"ZooKeeperCertificateFile={_directory}/own.pem",
+                $"ZooKeeperKeyFile={_directory}/own.key",
+                "ZooKeeperDigestUser=locks",
+                "ZooKeeperDigestPassword=secret"
+            ),
             0,
-            "ok .* session timeout of 60000 ms", "ok .* tick time", "ok .* has a heap of", "ok .* closed to the world", @".* is version 3\.");
-        Says(await CheckAsync([], $"ZooKeeper={server.ConnectString}/closed", "SessionTimeoutMs=60000"), 1, "error .* may not create nodes below /closed");
+            "ok .* session timeout of 60000 ms",
+            "ok .* tick time",
+            "ok .* has a heap of",
+            "ok .* closed to the world",
+            @".* is version 3\."
+        );
+        Says(
+            await CheckAsync([], $"ZooKeeper={server.ConnectString}/closed", "SessionTimeoutMs=60000"),
+            1,
+            "error .* may not create nodes below /closed"
+        );
 
         Assert.Equal(["closed", "zookeeper"], (await admin.GetChildrenAsync("/"))!.Names.Order());
     }
 
     [Fact]
     public async Task A_ZooKeeper_that_is_not_there_is_an_error() =>
-        Says(await CheckAsync([], $"ZooKeeper=127.0.0.1:{FreePort.Next()}", "StoreDeadlineMs=100"), 1, "error .* cannot be used", "warning .* does not answer");
+        Says(
+            await CheckAsync([], $"ZooKeeper=127.0.0.1:{FreePort.Next()}", "StoreDeadlineMs=100"),
+            1,
+            "error .* cannot be used",
+            "warning .* does not answer"
+        );
 
     [Fact]
     public async Task Limits_of_the_process_that_are_too_low_are_risks_and_nothing_is_left_behind()
@@ -54,16 +85,28 @@ public sealed class CheckCommandTests : IDisposable
         Says(
             await CheckAsync(["DOTNET_GCHeapHardLimit=0x10000000", "prlimit", "--nofile=1000"], $"DataDirectory={_directory}/data"),
             0,
-            "warning .* may open 1000 files", "warning .* heap of 256 MiB", ".* A write to the disk of .* takes");
+            "warning .* may open 1000 files",
+            "warning .* heap of 256 MiB",
+            ".* A write to the disk of .* takes"
+        );
 
         Assert.Empty(Directory.GetFileSystemEntries(_directory));
     }
 
     [Fact]
-    public async Task All_that_would_prevent_the_start_is_told_at_once() => Says(
-        await CheckAsync(["ASPNETCORE_URLS=https://*:8443", $"Kestrel__Certificates__Default__Path={_directory}/none"], "Store=embedded", "Anonymous=true", "DataDirectory=/sys/lockservice"),
-        1,
-        "error .* certificate .* cannot be used", "error .* cannot write to /sys/lockservice", "warning .* may do everything");
+    public async Task All_that_would_prevent_the_start_is_told_at_once() =>
+        Says(
+            await CheckAsync(
+                ["ASPNETCORE_URLS=https://*:8443", $"Kestrel__Certificates__Default__Path={_directory}/none"],
+                "Store=embedded",
+                "Anonymous=true",
+                "DataDirectory=/sys/lockservice"
+            ),
+            1,
+            "error .* certificate .* cannot be used",
+            "error .* cannot write to /sys/lockservice",
+            "warning .* may do everything"
+        );
 
     [Theory]
     [InlineData(2, "ok ")]
@@ -73,13 +116,18 @@ public sealed class CheckCommandTests : IDisposable
         var clock = new ManualClock();
         using var output = new StringWriter();
 
-        await new CheckReport(output, clock).MeasureAsync("a disk", () => Task.Run(() => clock.Advance(TimeSpan.FromMilliseconds(milliseconds))));
+        await new CheckReport(output, clock).MeasureAsync("a disk", () =>
+            Task.Run(() => clock.Advance(TimeSpan.FromMilliseconds(milliseconds)))
+        );
 
         Assert.Matches($"^{verdict}.* takes {milliseconds}.0 ms", output.ToString());
     }
 
     private static Task<ServiceCommand> CheckAsync(string[] environment, params string[] settings) =>
-        ServiceCommand.RunAsync(environment, ["check", "--LockService:StoreDeadlineMs=20000", .. settings.Select(one => $"--LockService:{one}")]);
+        ServiceCommand.RunAsync(
+            environment,
+            ["check", "--LockService:StoreDeadlineMs=20000", .. settings.Select(one => $"--LockService:{one}")]
+        );
 
     private static void Says(ServiceCommand check, int exitCode, params string[] lines)
     {

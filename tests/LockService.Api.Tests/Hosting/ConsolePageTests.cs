@@ -16,7 +16,11 @@ public sealed class ConsolePageTests(ServiceFixture fixture)
         Answer answer = (await fixture.Caller.GetAsync(path)).Expect(200);
 
         Assert.Equal(type, answer.Headers["Content-Type"]);
-        Assert.StartsWith("default-src 'none'; script-src 'self'; style-src 'self';", answer.Headers["Content-Security-Policy"], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "default-src 'none'; script-src 'self'; style-src 'self';",
+            answer.Headers["Content-Security-Policy"],
+            StringComparison.Ordinal
+        );
         Assert.Equal("DENY", answer.Headers["X-Frame-Options"]);
     }
 
@@ -43,5 +47,6 @@ public sealed class ConsolePageTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Other_files_are_not_there() => (await fixture.Caller.GetAsync("/console/appsettings.json")).ExpectProblem(404, "not-found");
+    public async Task Other_files_are_not_there() =>
+        (await fixture.Caller.GetAsync("/console/appsettings.json")).ExpectProblem(404, "not-found");
 }

@@ -31,12 +31,20 @@ internal sealed class DoomedConnection : IDisposable
         {
             var secure = new SslStream(connection.Stream);
             connection.Stream = secure;
-            var trusted = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            trusted.CustomTrustStore.Add(authority.Certificate);
-            await secure.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+            var trusted = new X509ChainPolicy
             {
-                TargetHost = service.Host, ApplicationProtocols = [protocol], CertificateChainPolicy = trusted,
-            });
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+            };
+            trusted.CustomTrustStore.Add(authority.Certificate);
+            await secure.AuthenticateAsClientAsync(
+                new SslClientAuthenticationOptions
+                {
+                    TargetHost = service.Host,
+                    ApplicationProtocols = [protocol],
+                    CertificateChainPolicy = trusted,
+                }
+            );
         }
 
         return connection;
@@ -44,7 +52,11 @@ internal sealed class DoomedConnection : IDisposable
 
     /// <summary>Sends a request, and reads nothing.</summary>
     internal async Task SendAsync(string head, string body = "") =>
-        await Stream.WriteAsync(Encoding.ASCII.GetBytes($"{head} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\n\r\n{body}"));
+        await Stream.WriteAsync(
+            Encoding.ASCII.GetBytes(
+                $"{head} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\n\r\n{body}"
+            )
+        );
 
     /// <summary>Nothing that is sent to the machine arrives any more, so that it answers nothing either.</summary>
     internal void Vanish()

@@ -16,10 +16,21 @@ public sealed class HealthCommandTests
         await File.WriteAllBytesAsync(file, certificate.Export(X509ContentType.Pkcs12));
         var secure = new Uri($"https://127.0.0.1:{FreePort.Next()}");
         await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly, "", [], ["--LockService:Store=memory", $"--Kestrel:Certificates:Default:Path={file}"], secure);
+            ServiceProcess.BuiltAssembly,
+            "",
+            [],
+            ["--LockService:Store=memory", $"--Kestrel:Certificates:Default:Path={file}"],
+            secure
+        );
         await service.ReadyAsync();
 
-        Assert.Equal(new(0, "", ""), await ServiceCommand.RunAsync([$"ASPNETCORE_URLS=http://0.0.0.0:{service.Address.Port}", "http_proxy=http://127.0.0.1:1"], "health"));
+        Assert.Equal(
+            new(0, "", ""),
+            await ServiceCommand.RunAsync(
+                [$"ASPNETCORE_URLS=http://0.0.0.0:{service.Address.Port}", "http_proxy=http://127.0.0.1:1"],
+                "health"
+            )
+        );
         Assert.Equal(new(0, "", ""), await ServiceCommand.RunAsync([], "health", $"--urls=https://*:{secure.Port}"));
         File.Delete(file);
     }

@@ -8,12 +8,18 @@ namespace LockService.Api.Tests.Hosting;
 public sealed partial class LogLinesTests
 {
     [Fact]
-    public void An_event_is_a_line_with_its_time_and_level() => Assert.Equal(
-        "2026-12-24T14:03:22.000Z warn  The lock 'report' was held by a, b\n", Written(hasColors: false, log => Held(log, "report", "a, b")));
+    public void An_event_is_a_line_with_its_time_and_level() =>
+        Assert.Equal(
+            "2026-12-24T14:03:22.000Z warn  The lock 'report' was held by a, b\n",
+            Written(hasColors: false, log => Held(log, "report", "a, b"))
+        );
 
     [Fact]
-    public void In_a_terminal_names_stand_out() => Assert.Equal(
-        "\e[90m14:03:22\e[0m \e[33mwarn \e[0m The lock '\e[36mreport\e[0m' was held by a, b\n", Written(hasColors: true, log => Held(log, "report", "a, b")));
+    public void In_a_terminal_names_stand_out() =>
+        Assert.Equal(
+            "\e[90m14:03:22\e[0m \e[33mwarn \e[0m The lock '\e[36mreport\e[0m' was held by a, b\n",
+            Written(hasColors: true, log => Held(log, "report", "a, b"))
+        );
 
     [Theory]
     [InlineData(false)]
@@ -50,7 +56,12 @@ public sealed partial class LogLinesTests
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            format.Write(new LogEntry<TState>(logLevel, "LockService", eventId, state, exception, formatter), null, output);
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => format.Write(new LogEntry<TState>(logLevel, "LockService", eventId, state, exception, formatter), null, output);
     }
 }

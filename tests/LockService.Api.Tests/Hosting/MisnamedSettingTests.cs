@@ -14,10 +14,19 @@ public sealed partial class MisnamedSettingTests
     /// <summary>What a cluster with Services called lockservice and lockservice-embedded tells every container, and what Docker's links do.</summary>
     private static readonly string[] s_ofContainers =
     [
-        "LOCKSERVICE_SERVICE_HOST=10.96.0.7", "LOCKSERVICE_SERVICE_PORT=8080", "LOCKSERVICE_SERVICE_PORT_HTTP=8080", "LOCKSERVICE_PORT=tcp://10.96.0.7:8080",
-        "LOCKSERVICE_PORT_8080_TCP=tcp://10.96.0.7:8080", "LOCKSERVICE_PORT_8080_TCP_PROTO=tcp", "LOCKSERVICE_PORT_8080_TCP_PORT=8080",
-        "LOCKSERVICE_PORT_8080_TCP_ADDR=10.96.0.7", "LOCKSERVICE_EMBEDDED_SERVICE_HOST=10.96.0.8", "LOCKSERVICE_EMBEDDED_PORT=tcp://10.96.0.8:2181",
-        "LOCKSERVICE_ENV_LockService__ZooKeeper=zk1:2181", "LOCKSERVICE_ENV_ASPNETCORE_URLS=http://0.0.0.0:8080", "LOCKSERVICE_1_NAME=/web/lockservice_1",
+        "LOCKSERVICE_SERVICE_HOST=10.96.0.7",
+        "LOCKSERVICE_SERVICE_PORT=8080",
+        "LOCKSERVICE_SERVICE_PORT_HTTP=8080",
+        "LOCKSERVICE_PORT=tcp://10.96.0.7:8080",
+        "LOCKSERVICE_PORT_8080_TCP=tcp://10.96.0.7:8080",
+        "LOCKSERVICE_PORT_8080_TCP_PROTO=tcp",
+        "LOCKSERVICE_PORT_8080_TCP_PORT=8080",
+        "LOCKSERVICE_PORT_8080_TCP_ADDR=10.96.0.7",
+        "LOCKSERVICE_EMBEDDED_SERVICE_HOST=10.96.0.8",
+        "LOCKSERVICE_EMBEDDED_PORT=tcp://10.96.0.8:2181",
+        "LOCKSERVICE_ENV_LockService__ZooKeeper=zk1:2181",
+        "LOCKSERVICE_ENV_ASPNETCORE_URLS=http://0.0.0.0:8080",
+        "LOCKSERVICE_1_NAME=/web/lockservice_1",
     ];
 
     [Fact]
@@ -25,17 +34,32 @@ public sealed partial class MisnamedSettingTests
     {
         (string Given, string? Meant)[] variables =
         [
-            ("LOCKSERVICE_ZOOKEEPER", "ZooKeeper"), ("LockService_Root", "Root"), ("LockService__ZooKeper", "ZooKeeper"), ("LockServce__ZooKeeper", "ZooKeeper"),
-            ("LOCKSERVICE_ZOOKEEPER_SERVERS", "ZooKeeper"), ("LOCKSERVICE_DATA_DIR", "DataDirectory"), ("lockservice_session_timeout", "SessionTimeoutMs"),
-            ("LOCKSERVICE_EMBEDDED_PORT", "EmbeddedPort"), ("LOCKSERVICE_SEED", null),
+            ("LOCKSERVICE_ZOOKEEPER", "ZooKeeper"),
+            ("LockService_Root", "Root"),
+            ("LockService__ZooKeper", "ZooKeeper"),
+            ("LockServce__ZooKeeper", "ZooKeeper"),
+            ("LOCKSERVICE_ZOOKEEPER_SERVERS", "ZooKeeper"),
+            ("LOCKSERVICE_DATA_DIR", "DataDirectory"),
+            ("lockservice_session_timeout", "SessionTimeoutMs"),
+            ("LOCKSERVICE_EMBEDDED_PORT", "EmbeddedPort"),
+            ("LOCKSERVICE_SEED", null),
         ];
 
         string[] lines = await FailAsync([.. variables.Select(variable => $"{variable.Given}=1")]);
 
         Assert.Equal(
-            variables.Select(variable => $"lockservice: {variable.Given}: there is no such setting. "
-                + (variable.Meant is { } name ? $"Did you mean LockService__{name}?" : "Remove it, or find the right one in docs/configuration.md.")).Order(StringComparer.Ordinal),
-            lines.Order(StringComparer.Ordinal));
+            variables
+                .Select(variable =>
+                    $"lockservice: {variable.Given}: there is no such setting. "
+                    + (
+                        variable.Meant is { } name
+                            ? $"Did you mean LockService__{name}?"
+                            : "Remove it, or find the right one in docs/configuration.md."
+                    )
+                )
+                .Order(StringComparer.Ordinal),
+            lines.Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -53,17 +77,24 @@ public sealed partial class MisnamedSettingTests
         string[] variables =
         [
             .. from folder in (string[])["src/LockService.Client", "src/LockService.Cli", "examples"]
-               from file in Directory.EnumerateFiles(Repository.File(folder), "*", SearchOption.AllDirectories)
-               from Match match in Variable().Matches(File.ReadAllText(file))
-               select match.Value,
+            from file in Directory.EnumerateFiles(Repository.File(folder), "*", SearchOption.AllDirectories)
+            from Match match in Variable().Matches(File.ReadAllText(file))
+            select match.Value,
         ];
 
         Assert.Contains("LOCKSERVICE_FENCING_TOKEN", variables);
-        SettingsReader.Read(new ConfigurationBuilder().AddInMemoryCollection(variables.Distinct().Select(name => KeyValuePair.Create(name, (string?)"1"))).Build());
+        SettingsReader.Read(
+            new ConfigurationBuilder()
+                .AddInMemoryCollection(variables.Distinct().Select(name => KeyValuePair.Create(name, (string?)"1")))
+                .Build()
+        );
     }
 
     [Theory]
-    [InlineData("LockService:AllowedHosts:0", "LockService:AllowedHosts:0: there is no such setting. Did you mean LockService:AllowedHosts?")]
+    [InlineData(
+        "LockService:AllowedHosts:0",
+        "LockService:AllowedHosts:0: there is no such setting. Did you mean LockService:AllowedHosts?"
+    )]
     [InlineData("LockServices:Root", "LockServices:Root: there is no such setting. Did you mean LockService:Root?")]
     [InlineData("StockService:Root", null)]
     [InlineData("ClockService:Url", null)]
@@ -79,7 +110,13 @@ public sealed partial class MisnamedSettingTests
     }
 
     [Theory]
-    [InlineData("--zookeeper: there is no such setting. Did you mean --LockService:ZooKeeper?", "--zookeeper", "zk1:2181", "--urls", "http://127.0.0.1:0")]
+    [InlineData(
+        "--zookeeper: there is no such setting. Did you mean --LockService:ZooKeeper?",
+        "--zookeeper",
+        "zk1:2181",
+        "--urls",
+        "http://127.0.0.1:0"
+    )]
     [InlineData("--LockServce:Rot: there is no such setting. Did you mean --LockService:Root?", "--LockServce:Rot=/a")]
     [InlineData("--LockService:Root: its value is missing.", "--LockService:Root", "--Logging:LogLevel:Default=Debug")]
     [InlineData("--port: there is no such setting. Remove it, or find the right one in docs/configuration.md.", "--port", "80")]

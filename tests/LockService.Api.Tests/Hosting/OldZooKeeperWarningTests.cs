@@ -25,7 +25,10 @@ public sealed class OldZooKeeperWarningTests
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
         var log = new RecordingLogger<OldZooKeeperWarning>();
-        var options = new ApiOptions { Coordination = new CoordinationOptions { ZooKeeper = ConnectString.Parse($"{server.LocalEndpoint}") } };
+        var options = new ApiOptions
+        {
+            Coordination = new CoordinationOptions { ZooKeeper = ConnectString.Parse($"{server.LocalEndpoint}") },
+        };
         using var warning = new OldZooKeeperWarning(options, TimeProvider.System, log);
 
         await warning.StartAsync(CancellationToken.None);

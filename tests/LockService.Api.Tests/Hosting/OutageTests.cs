@@ -31,7 +31,10 @@ public sealed class OutageTests() : ClusterTests(1, "--LockService:StoreDeadline
     public async Task S14_It_starts_without_ZooKeeper_and_makes_its_chroot_when_that_is_there()
     {
         await Cluster.ZooKeeper.StopAsync();
-        await using ServiceProcess early = await ServiceProcess.StartAsync(ServiceProcess.BuiltAssembly, $"{Cluster.ZooKeeper.ConnectString}/not/there");
+        await using ServiceProcess early = await ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            $"{Cluster.ZooKeeper.ConnectString}/not/there"
+        );
         var caller = new Caller(early.Http);
         (await caller.GetAsync("/livez")).Expect(200);
         (await caller.GetAsync("/readyz")).ExpectProblem(503, "store-unavailable");
@@ -59,6 +62,8 @@ public sealed class OutageTests() : ClusterTests(1, "--LockService:StoreDeadline
     private static Task ServesAsync(Caller caller)
     {
         int tried = 0;
-        return Eventually.TrueAsync("locks are granted", async () => (int)(await caller.PostAsync($"/v1/locks/b{tried++}/acquire")).Status == 200);
+        return Eventually.TrueAsync("locks are granted", async () =>
+            (int)(await caller.PostAsync($"/v1/locks/b{tried++}/acquire")).Status == 200
+        );
     }
 }

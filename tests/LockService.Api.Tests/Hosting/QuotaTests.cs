@@ -14,8 +14,7 @@ public sealed class QuotaTests() : ClusterTests(1, "--LockService:ZooKeeperMegab
         do
         {
             answer = await Caller.PostAsync("/v1/queues/full/enqueue", message);
-        }
-        while (answer.Status == System.Net.HttpStatusCode.Created);
+        } while (answer.Status == System.Net.HttpStatusCode.Created);
 
         answer.ExpectProblem(429, "quota-exceeded");
         // A quarter of the memory, of which a fifth is for leases alone.
@@ -33,9 +32,10 @@ public sealed class QuotaTests() : ClusterTests(1, "--LockService:ZooKeeperMegab
         (await Caller.PostAsync("/terraform/mine", "{}")).Expect(200);
         (await Caller.SendAsync(lockMethod, "/terraform/mine", StateLocks.Describe("a"))).Expect(200);
         (await Caller.PostAsync("/terraform/other", $"\"{new string('x', 50_000)}\"")).Expect(200);
-        while ((await Caller.PostAsync("/v1/queues/states/enqueue", $$"""{"body":"{{new string('x', 20_000)}}"}""")).Status == System.Net.HttpStatusCode.Created)
-        {
-        }
+        while (
+            (await Caller.PostAsync("/v1/queues/states/enqueue", $$"""{"body":"{{new string('x', 20_000)}}"}""")).Status
+            == System.Net.HttpStatusCode.Created
+        ) { }
 
         (await Caller.SendAsync(lockMethod, "/terraform/other", StateLocks.Describe("b"))).ExpectProblem(429, "quota-exceeded");
 

@@ -20,10 +20,9 @@ public sealed class SecureStoreTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _zookeeper = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions
-        {
-            SaslUsers = new Dictionary<string, string> { [_user.User] = Password },
-        });
+        _zookeeper = await ZooKeeperServer.StartNewAsync(
+            new ZooKeeperServerOptions { SaslUsers = new Dictionary<string, string> { [_user.User] = Password } }
+        );
         _server = _authority.IssueServer();
         _front = new TlsFront(_zookeeper.Port, _server, SslProtocols.Tls12 | SslProtocols.Tls13, clientsFrom: _authority);
         using X509Certificate2 own = _authority.IssueClient("service");
@@ -51,15 +50,19 @@ public sealed class SecureStoreTests : IAsyncLifetime
     public async Task It_grants_locks_over_TLS_as_a_user_with_a_password_from_a_file(string scheme, string chroot)
     {
         await using ServiceProcess service = await StartAsync(
-            chroot, $"--LockService:ZooKeeper{scheme}User=locks", $"--LockService:ZooKeeper{scheme}PasswordFile={PathOf("password")}");
+            chroot,
+            $"--LockService:ZooKeeper{scheme}User=locks",
+            $"--LockService:ZooKeeper{scheme}PasswordFile={PathOf("password")}"
+        );
         await service.ReadyAsync();
 
         (await new Caller(service.Http).PostAsync("/v1/locks/l/acquire")).Expect(200);
 
         Assert.True(_front.Established > 0);
         await using var nobody = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_zookeeper.ConnectString) });
-        RequestRefusedException refused =
-            await Assert.ThrowsAsync<RequestRefusedException>(() => nobody.GetChildrenAsync($"{chroot}/lockservice/locks/l"));
+        RequestRefusedException refused = await Assert.ThrowsAsync<RequestRefusedException>(() =>
+            nobody.GetChildrenAsync($"{chroot}/lockservice/locks/l")
+        );
         Assert.Equal(ErrorCode.NoAuth, refused.Code);
         Assert.DoesNotContain(Password, service.LogTail(), StringComparison.Ordinal);
     }
@@ -68,7 +71,10 @@ public sealed class SecureStoreTests : IAsyncLifetime
     public async Task It_is_not_ready_with_a_wrong_password_and_says_why()
     {
         await using ServiceProcess service = await StartAsync(
-            "/sasl", "--LockService:ZooKeeperSaslUser=locks", $"--LockService:ZooKeeperSaslPasswordFile={PathOf("wrong")}");
+            "/sasl",
+            "--LockService:ZooKeeperSaslUser=locks",
+            $"--LockService:ZooKeeperSaslPasswordFile={PathOf("wrong")}"
+        );
 
         await Eventually.TrueAsync("it says why", () => service.LogTail().Contains("was refused (AuthFailed)", StringComparison.Ordinal));
 
@@ -81,18 +87,26 @@ public sealed class SecureStoreTests : IAsyncLifetime
     {
         await using ServiceProcess service = await StartAsync("", "--LockService:ZooKeeperCertificateName=elsewhere.example");
 
-        await Eventually.TrueAsync("it says why", () => service.LogTail().Contains("RemoteCertificateNameMismatch", StringComparison.Ordinal));
+        await Eventually.TrueAsync("it says why", () =>
+            service.LogTail().Contains("RemoteCertificateNameMismatch", StringComparison.Ordinal)
+        );
 
         Assert.Equal(0, _front.Established);
     }
 
     private string PathOf(string name) => Path.Combine(_directory, name);
 
-    private Task<ServiceProcess> StartAsync(string chroot, params string[] settings) => ServiceProcess.StartAsync(
-        ServiceProcess.BuiltAssembly,
-        $"localhost:{_front.Port}{chroot}",
-        [
-            "--LockService:StoreDeadlineMs=20000", "--LockService:ZooKeeperTls=true", $"--LockService:ZooKeeperAuthorityFile={PathOf("ca.pem")}",
-            $"--LockService:ZooKeeperCertificateFile={PathOf("own.pem")}", $"--LockService:ZooKeeperKeyFile={PathOf("own.key")}", .. settings,
-        ]);
+    private Task<ServiceProcess> StartAsync(string chroot, params string[] settings) =>
+        ServiceProcess.StartAsync(
+            ServiceProcess.BuiltAssembly,
+            $"localhost:{_front.Port}{chroot}",
+            [
+                "--LockService:StoreDeadlineMs=20000",
+                "--LockService:ZooKeeperTls=true",
+                $"--LockService:ZooKeeperAuthorityFile={PathOf("ca.pem")}",
+                $"--LockService:ZooKeeperCertificateFile={PathOf("own.pem")}",
+                $"--LockService:ZooKeeperKeyFile={PathOf("own.key")}",
+                .. settings,
+            ]
+        );
 }

@@ -37,7 +37,9 @@ public sealed class ServerCertificateTests : IDisposable
 
         (own, common) = Replace();
 
-        await Eventually.TrueAsync("both are new", async () => (await _authority.FindShownAsync(_own), await _authority.FindShownAsync(_common)) == (own, common));
+        await Eventually.TrueAsync("both are new", async () =>
+            (await _authority.FindShownAsync(_own), await _authority.FindShownAsync(_common)) == (own, common)
+        );
     }
 
     [Fact]

@@ -15,7 +15,8 @@ public sealed partial class SettingNamesTests
     [InlineData("Dockerfile")]
     public void Files_for_deployment_name_the_store_and_use_settings_that_the_service_accepts(string path)
     {
-        Dictionary<string, string?> settings = Assignment().Matches(File.ReadAllText(Repository.File(path)))
+        Dictionary<string, string?> settings = Assignment()
+            .Matches(File.ReadAllText(Repository.File(path)))
             .ToDictionary(match => $"LockService:{match.Groups[1].Value}", match => (string?)match.Groups[2].Value);
 
         Assert.Contains("LockService:Store", settings);

@@ -19,7 +19,12 @@ public sealed class SettingsFileTests : IDisposable
         Write("""{"Logging":{"LogLevel":{"LockService.Audit":"None"}},"LockService":{"ZooKeeperMegabytes":1}}""");
         await using TestServer store = await TestServer.StartAnyAsync();
         await using ServiceProcess service = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly, store.ConnectString, $"--LockService:SettingsFile={_file}", "--LockService:StoreDeadlineMs=20000", "--LockService:MaxWaiters=100");
+            ServiceProcess.BuiltAssembly,
+            store.ConnectString,
+            $"--LockService:SettingsFile={_file}",
+            "--LockService:StoreDeadlineMs=20000",
+            "--LockService:MaxWaiters=100"
+        );
         await service.ReadyAsync();
         var caller = new Caller(service.Http);
         Assert.Equal(("stored bytes", 209_715), await RefusalAsync(() => caller.PostAsync("/v1/queues/q/enqueue", large)));

@@ -16,7 +16,10 @@ public sealed partial class SettingsPageTests
         string file = Repository.File("docs/configuration.md");
         string page = File.ReadAllText(file);
         Dictionary<string, SettingRule> rules = SettingsReader.Describe().Select(WithText).ToDictionary(rule => rule.Name);
-        Assert.Equal(rules.Keys.Order(StringComparer.Ordinal), Row().Matches(page).Select(row => row.Groups["name"].Value).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            rules.Keys.Order(StringComparer.Ordinal),
+            Row().Matches(page).Select(row => row.Groups["name"].Value).Order(StringComparer.Ordinal)
+        );
 
         string made = Row().Replace(page, row => Write(rules[row.Groups["name"].Value], row.Groups["when"].Value));
         if (Environment.GetEnvironmentVariable("UPDATE_SETTINGS") == "1")
@@ -24,13 +27,20 @@ public sealed partial class SettingsPageTests
             File.WriteAllText(file, made);
         }
 
-        Assert.True(File.ReadAllText(file) == made, "docs/configuration.md is stale: run this test with UPDATE_SETTINGS=1 in the environment and commit the file.");
+        Assert.True(
+            File.ReadAllText(file) == made,
+            "docs/configuration.md is stale: run this test with UPDATE_SETTINGS=1 in the environment and commit the file."
+        );
     }
 
     /// <summary>The image sets a directory, whichever store it is told to use.</summary>
     [Fact]
     public void A_setting_that_is_not_needed_is_still_known() =>
-        Assert.Null(SettingsReader.Read(new ConfigurationManager { ["LockService:Store"] = "memory", ["LockService:DataDirectory"] = "/data" }).Node!.Directory);
+        Assert.Null(
+            SettingsReader
+                .Read(new ConfigurationManager { ["LockService:Store"] = "memory", ["LockService:DataDirectory"] = "/data" })
+                .Node!.Directory
+        );
 
     private static string Write(SettingRule rule, string when) =>
         $"| `LockService:{rule.Name}`<br>`LockService__{rule.Name}` | {rule.Default ?? "none"} | {rule.Range} | {when} |";
@@ -54,7 +64,8 @@ public sealed partial class SettingsPageTests
         };
     }
 
-    private static string Words(IEnumerable<PublicArea> areas) => string.Join(", ", areas.Order().Select(area => $"`{area}`".ToLowerInvariant()));
+    private static string Words(IEnumerable<PublicArea> areas) =>
+        string.Join(", ", areas.Order().Select(area => $"`{area}`".ToLowerInvariant()));
 
     [GeneratedRegex(@"^\| `LockService:(?<name>\w+)`.*\| (?<when>[^|\n]+) \|$", RegexOptions.Multiline)]
     private static partial Regex Row();

@@ -35,7 +35,9 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
             (await Caller.PostAsync("/v1/locks/held/acquire")).ExpectProblem(409, "lock-held");
             (await Caller.PostAsync($"/v1/counters/{name}/increment")).Expect(200);
             (await Caller.PostAsync($"/v1/queues/{name}/enqueue", """{"messages":[{"body":1}]}""")).Expect(201);
-            Assert.Single((await Caller.PostAsync($"/v1/queues/{name}/dequeue", """{"waitMs":60000}""")).Expect(200).Json["messages"]!.AsArray());
+            Assert.Single(
+                (await Caller.PostAsync($"/v1/queues/{name}/dequeue", """{"waitMs":60000}""")).Expect(200).Json["messages"]!.AsArray()
+            );
             Assert.Empty((await Caller.PostAsync($"/v1/queues/{name}/dequeue")).Expect(200).Json["messages"]!.AsArray());
             (await Caller.PostAsync($"/v1/groups/{name}/join", """{"member":"a"}""")).Expect(200);
             return lease;
@@ -103,8 +105,13 @@ public sealed class ShutdownTests() : ClusterTests(1, "--LockService:DrainDelayM
         await using ServiceProcess service = await ServiceProcess.StartAsync(
             ServiceProcess.BuiltAssembly,
             zooKeeper.ConnectString,
-            [$"OTEL_EXPORTER_OTLP_ENDPOINT=http://{collector.LocalEndpoint}", "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf", "OTEL_EXPORTER_OTLP_TIMEOUT=60000"],
-            ["--LockService:DrainDelayMs=5000"]);
+            [
+                $"OTEL_EXPORTER_OTLP_ENDPOINT=http://{collector.LocalEndpoint}",
+                "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf",
+                "OTEL_EXPORTER_OTLP_TIMEOUT=60000",
+            ],
+            ["--LockService:DrainDelayMs=5000"]
+        );
         await service.ReadyAsync();
         await zooKeeper.FreezeAsync();
 

@@ -14,7 +14,9 @@ public sealed class StoreLayoutTests(ZooKeeperFixture zooKeeper) : IClassFixture
         string servers = zooKeeper.Server.ConnectString + await zooKeeper.NewRootAsync();
         await PrepareAsync(servers);
 
-        string[][] lines = await Task.WhenAll(Enumerable.Range(0, 2).Select(_ => FailAsync("--urls=http://127.0.0.1:0", $"--LockService:ZooKeeper={servers}")));
+        string[][] lines = await Task.WhenAll(
+            Enumerable.Range(0, 2).Select(_ => FailAsync("--urls=http://127.0.0.1:0", $"--LockService:ZooKeeper={servers}"))
+        );
 
         Assert.All(lines, instance => AssertRefused("/lockservice", Assert.Single(instance)));
     }
@@ -24,8 +26,15 @@ public sealed class StoreLayoutTests(ZooKeeperFixture zooKeeper) : IClassFixture
     {
         string directory = Directory.CreateTempSubdirectory("lockservice-").FullName;
         int port = FreePort.Next();
-        await using (ServiceProcess other = await ServiceProcess.StartAsync(
-            ServiceProcess.BuiltAssembly, "", $"--LockService:DataDirectory={directory}", "--LockService:Root=/other", $"--LockService:EmbeddedPort={port}"))
+        await using (
+            ServiceProcess other = await ServiceProcess.StartAsync(
+                ServiceProcess.BuiltAssembly,
+                "",
+                $"--LockService:DataDirectory={directory}",
+                "--LockService:Root=/other",
+                $"--LockService:EmbeddedPort={port}"
+            )
+        )
         {
             await PrepareAsync($"127.0.0.1:{port}");
         }
@@ -43,6 +52,6 @@ public sealed class StoreLayoutTests(ZooKeeperFixture zooKeeper) : IClassFixture
         await client.CreateAsync("/lockservice/locks");
     }
 
-    private static void AssertRefused(string root, string line) => Assert.EndsWith(
-        $"{root}, and this version needs layout 2: use another root, or an empty store.", line, StringComparison.Ordinal);
+    private static void AssertRefused(string root, string line) =>
+        Assert.EndsWith($"{root}, and this version needs layout 2: use another root, or an empty store.", line, StringComparison.Ordinal);
 }

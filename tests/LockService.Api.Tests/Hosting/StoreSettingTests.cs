@@ -30,7 +30,9 @@ public sealed class StoreSettingTests
         Assert.Collection(
             lines,
             store => Assert.StartsWith("lockservice: LockService:Store: it must be set", store, StringComparison.Ordinal),
-            access => Assert.StartsWith("lockservice: Whoever reaches http://0.0.0.0:0 could do everything", access, StringComparison.Ordinal));
+            access =>
+                Assert.StartsWith("lockservice: Whoever reaches http://0.0.0.0:0 could do everything", access, StringComparison.Ordinal)
+        );
         Assert.False(Directory.Exists(data));
     }
 
@@ -53,11 +55,19 @@ public sealed class StoreSettingTests
     [InlineData(false, "http://0.0.0.0:8080", "Anonymous=true", "ZooKeeper=zk1:2181", "Store=ZooKeeper")]
     [InlineData(true, null)]
     [InlineData(true, "http://localhost:8080;http://[::1]:8081;http://unix:/run/lockservice.sock")]
-    public void Whoever_named_the_store_or_serves_this_machine_only_need_not_say_more(bool isEmbedded, string? urls, params string[] settings) =>
-        Assert.Equal(isEmbedded, Read(urls, settings).Node is not null);
+    public void Whoever_named_the_store_or_serves_this_machine_only_need_not_say_more(
+        bool isEmbedded,
+        string? urls,
+        params string[] settings
+    ) => Assert.Equal(isEmbedded, Read(urls, settings).Node is not null);
 
-    private static ApiOptions Read(string? urls, params string[] settings) => SettingsReader.Read(new ConfigurationBuilder()
-        .AddInMemoryCollection(settings.Select(setting => setting.Split('=')).ToDictionary(pair => $"LockService:{pair[0]}", pair => (string?)pair[1]))
-        .AddInMemoryCollection([new("urls", urls)])
-        .Build());
+    private static ApiOptions Read(string? urls, params string[] settings) =>
+        SettingsReader.Read(
+            new ConfigurationBuilder()
+                .AddInMemoryCollection(
+                    settings.Select(setting => setting.Split('=')).ToDictionary(pair => $"LockService:{pair[0]}", pair => (string?)pair[1])
+                )
+                .AddInMemoryCollection([new("urls", urls)])
+                .Build()
+        );
 }

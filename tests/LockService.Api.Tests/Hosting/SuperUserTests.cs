@@ -13,7 +13,10 @@ public sealed class SuperUserTests
     public async Task Only_the_super_user_removes_a_node_that_shuts_everybody_out()
     {
         // That of super:test, from ZooKeeper's own tests.
-        await using ServiceAlone service = await ServiceAlone.StartAsync($"EmbeddedPort={_port}", "EmbeddedSuperDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=");
+        await using ServiceAlone service = await ServiceAlone.StartAsync(
+            $"EmbeddedPort={_port}",
+            "EmbeddedSuperDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU="
+        );
         await using ZooKeeperClient super = Open("test");
         await using ZooKeeperClient other = Open("guess");
         await other.CreateAsync("/closed", acl: [new Acl(Permissions.Create, "world", "anyone")]);
@@ -23,10 +26,13 @@ public sealed class SuperUserTests
         await super.DeleteAsync("/closed/child");
     }
 
-    private ZooKeeperClient Open(string password) => new(new ZooKeeperOptions
-    {
-        Servers = ConnectString.Parse($"127.0.0.1:{_port}"),
-        SessionTimeout = TimeSpan.FromMinutes(1),
-        Credentials = new CredentialOptions { Digest = [new UserPassword("super", password)], AllowPasswordsWithoutTls = true },
-    });
+    private ZooKeeperClient Open(string password) =>
+        new(
+            new ZooKeeperOptions
+            {
+                Servers = ConnectString.Parse($"127.0.0.1:{_port}"),
+                SessionTimeout = TimeSpan.FromMinutes(1),
+                Credentials = new CredentialOptions { Digest = [new UserPassword("super", password)], AllowPasswordsWithoutTls = true },
+            }
+        );
 }

@@ -41,10 +41,12 @@ public sealed class VanishedCallerTests : IAsyncLifetime
             "",
             [],
             [
-                $"--LockService:DataDirectory={PathOf("data")}", $"--Kestrel:Certificates:Default:Path={PathOf("server.crt")}",
+                $"--LockService:DataDirectory={PathOf("data")}",
+                $"--Kestrel:Certificates:Default:Path={PathOf("server.crt")}",
                 $"--Kestrel:Certificates:Default:KeyPath={PathOf("server.key")}",
             ],
-            _secure);
+            _secure
+        );
         await _service.ReadyAsync();
     }
 
@@ -67,7 +69,8 @@ public sealed class VanishedCallerTests : IAsyncLifetime
         await (await ConnectAsync(_service.Address)).SendAsync("GET /v1/locks/report/events");
         await AskSocketAsync(
             await ConnectAsync(_service.Address),
-            $$"""[{"id":1,"post":"/v1/locks/report/acquire","body":{{Wait}}},{"id":2,"post":"/v1/locks/other/acquire","body":{{Wait}}}]""");
+            $$"""[{"id":1,"post":"/v1/locks/report/acquire","body":{{Wait}}},{"id":2,"post":"/v1/locks/other/acquire","body":{{Wait}}}]"""
+        );
         Task<Answer> present = Caller.PostAsync("/v1/locks/report/acquire", Wait);
         await Eventually.TrueAsync("all wait", async () => await SumAsync("lockservice_waiters") == 5);
         int open = await SumAsync("kestrel_active_connections");
@@ -78,7 +81,11 @@ public sealed class VanishedCallerTests : IAsyncLifetime
         await Caller.PostAsync("/v1/locks/report/renew", $$"""{"leaseId":"{{lease}}"}""");
 
         await Eventually.TrueAsync("one waits", async () => await SumAsync("lockservice_waiters") == 1, s_patience);
-        await Eventually.TrueAsync("nobody listens", async () => await SumAsync("kestrel_active_connections") <= open - _connections.Count, s_patience);
+        await Eventually.TrueAsync(
+            "nobody listens",
+            async () => await SumAsync("kestrel_active_connections") <= open - _connections.Count,
+            s_patience
+        );
         await Caller.PostAsync("/v1/locks/report/release", $$"""{"leaseId":"{{lease}}"}""");
         (await Eventually.CompletesAsync("who is there has the lock", present)).Expect(200);
     }
@@ -86,11 +93,14 @@ public sealed class VanishedCallerTests : IAsyncLifetime
     [Fact]
     public async Task A_machine_that_is_silent_for_a_moment_is_suspected_and_keeps_its_connection()
     {
-        var suspected = new TaskCompletionSource<(CallerLiveness Liveness, CancellationToken Ended)>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var suspected = new TaskCompletionSource<(CallerLiveness Liveness, CancellationToken Ended)>(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
         await using WebApplication site = await StartSiteAsync(async context =>
         {
             suspected.SetResult((context.Features.Get<CallerLiveness>()!, context.RequestAborted));
-            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, context.RequestAborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         });
         DoomedConnection connection = await ConnectAsync(new Uri(site.Urls.Single()));
         await connection.SendAsync("GET /");
@@ -126,7 +136,9 @@ public sealed class VanishedCallerTests : IAsyncLifetime
 
         // In struct tcp_info: how often in a row something was sent again, and after how many microseconds that is done next.
         byte[] info = new byte[12];
-        await Eventually.TrueAsync("it is sent again and again", () => socket.GetRawSocketOption(6, 11, info) == info.Length && info[2] >= 5);
+        await Eventually.TrueAsync("it is sent again and again", () =>
+            socket.GetRawSocketOption(6, 11, info) == info.Length && info[2] >= 5
+        );
         Assert.True(BitConverter.ToInt32(info, 8) <= 1_000_000 || Environment.OSVersion.Version < new Version(6, 15));
     }
 
@@ -146,8 +158,7 @@ public sealed class VanishedCallerTests : IAsyncLifetime
         {
             await Eventually.CompletesAsync("the service says something", stream.ReadExactlyAsync(head).AsTask());
             await stream.ReadExactlyAsync(new byte[(head[0] << 16) | (head[1] << 8) | head[2]]);
-        }
-        while (head[3] != PingFrame);
+        } while (head[3] != PingFrame);
     }
 
     private static async Task<WebApplication> StartSiteAsync(RequestDelegate serve)
@@ -164,9 +175,12 @@ public sealed class VanishedCallerTests : IAsyncLifetime
     /// <summary>Opens a socket of the service and sends a message.</summary>
     private static async Task AskSocketAsync(DoomedConnection connection, string message)
     {
-        await connection.Stream.WriteAsync(Encoding.ASCII.GetBytes(
-            "GET /v1/socket HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-            + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: lockservice.v1\r\n\r\n"));
+        await connection.Stream.WriteAsync(
+            Encoding.ASCII.GetBytes(
+                "GET /v1/socket HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+                    + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: lockservice.v1\r\n\r\n"
+            )
+        );
         using var reader = new StreamReader(connection.Stream, leaveOpen: true);
         while (await reader.ReadLineAsync() is { Length: > 0 })
         {
@@ -187,8 +201,11 @@ public sealed class VanishedCallerTests : IAsyncLifetime
     }
 
     /// <summary>What a metric counts, whatever its tags.</summary>
-    private async Task<int> SumAsync(string metric) => (await Caller.GetAsync("/metrics")).Body.Split('\n')
-        .Where(line => line.StartsWith($"{metric}{{", StringComparison.Ordinal)).Sum(line => int.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture));
+    private async Task<int> SumAsync(string metric) =>
+        (await Caller.GetAsync("/metrics"))
+            .Body.Split('\n')
+            .Where(line => line.StartsWith($"{metric}{{", StringComparison.Ordinal))
+            .Sum(line => int.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture));
 
     private string PathOf(string file) => Path.Combine(_directory.FullName, file);
 }

@@ -88,10 +88,19 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
 
         Assert.Equal(
             ["kind", "names", "owner", "mode", "fencingToken", "remainingMs", "ttlMs", "acquiredAt", "metadata"],
-            lease.Expect(200).Json.Select(member => member.Key));
+            lease.Expect(200).Json.Select(member => member.Key)
+        );
         Assert.Equal(
             ("lock", _name, "me", "shared", 45_000, "42"),
-            (lease.Text("kind"), (string)lease.Json["names"]![0]!, lease.Text("owner"), lease.Text("mode"), lease.Number("ttlMs"), (string)lease.Json["metadata"]!["job"]!));
+            (
+                lease.Text("kind"),
+                (string)lease.Json["names"]![0]!,
+                lease.Text("owner"),
+                lease.Text("mode"),
+                lease.Number("ttlMs"),
+                (string)lease.Json["metadata"]!["job"]!
+            )
+        );
         Assert.Equal(granted.Number("fencingToken"), lease.Number("fencingToken"));
         Assert.Equal(granted.Text("acquiredAt"), lease.Text("acquiredAt"));
         Assert.InRange(lease.Number("remainingMs"), 1, 45_000);
@@ -111,7 +120,9 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [InlineData("a%0Ab")]
     [InlineData("long")]
     public async Task A_text_that_can_be_no_lease_is_refused(string lease) =>
-        (await fixture.Caller.GetAsync($"/v1/leases/{(lease == "long" ? new string('x', 513) : lease)}")).ExpectProblem(400, "invalid-request").ExpectErrors("leaseId");
+        (await fixture.Caller.GetAsync($"/v1/leases/{(lease == "long" ? new string('x', 513) : lease)}"))
+            .ExpectProblem(400, "invalid-request")
+            .ExpectErrors("leaseId");
 
     [Fact]
     public async Task No_lease_id_gets_into_the_log()
@@ -148,7 +159,10 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
         Answer again = await AcquireAsync($$"""{"leaseId":"{{lease}}","ttlMs":60000}""");
 
         Assert.Equal(granted.Json.Select(member => member.Key), again.Expect(200).Json.Select(member => member.Key));
-        Assert.Equal((lease, granted.Number("fencingToken"), "me", 60_000), (again.Text("leaseId"), again.Number("fencingToken"), again.Text("owner"), again.Number("ttlMs")));
+        Assert.Equal(
+            (lease, granted.Number("fencingToken"), "me", 60_000),
+            (again.Text("leaseId"), again.Number("fencingToken"), again.Text("owner"), again.Number("ttlMs"))
+        );
         (await AcquireAsync($$"""{"leaseId":"{{lease}}","mode":"shared"}""")).ExpectProblem(400, "invalid-request").ExpectErrors("mode");
         (await AcquireAsync("""{"leaseId":"x"}""")).ExpectProblem(410, "lease-lost");
         (await fixture.Caller.PostAsync($"{Lock}/release", $$"""{"leaseId":"{{lease}}"}""")).Expect(204);
@@ -169,7 +183,11 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task A_refusal_tells_all_who_hold_the_lock_and_how_many_wait()
     {
-        Answer[] held = [await AcquireAsync("""{"mode":"shared","owner":"a","ttlMs":60000}"""), await AcquireAsync("""{"mode":"shared","owner":"b","ttlMs":40000}""")];
+        Answer[] held =
+        [
+            await AcquireAsync("""{"mode":"shared","owner":"a","ttlMs":60000}"""),
+            await AcquireAsync("""{"mode":"shared","owner":"b","ttlMs":40000}"""),
+        ];
         Task<Answer> waiting = AcquireAsync("""{"waitMs":60000}""");
         await Eventually.TrueAsync("one waits", async () => (await fixture.Caller.GetAsync(Lock)).Number("queueLength") == 1);
 

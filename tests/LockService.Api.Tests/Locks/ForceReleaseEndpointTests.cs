@@ -22,9 +22,9 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         (await RenewAsync(granted)).ExpectProblem(410, "lease-lost");
         await Eventually.TrueAsync("the break is logged", () => fixture.Service.LogTail().Contains(_name, StringComparison.Ordinal));
         string line = fixture.Service.LogTail().Split('\n').Single(logged => logged.Contains(_name, StringComparison.Ordinal));
-        Assert.All(
-            (string[])["Warning", "127.0.0.1", "stuck since noon", "billing-7", $"{granted.Number("fencingToken")}"],
-            part => Assert.Contains(part, line, StringComparison.Ordinal));
+        Assert.All((string[])["Warning", "127.0.0.1", "stuck since noon", "billing-7", $"{granted.Number("fencingToken")}"], part =>
+            Assert.Contains(part, line, StringComparison.Ordinal)
+        );
         Assert.DoesNotContain(granted.Text("leaseId")[..27], line, StringComparison.Ordinal);
     }
 
@@ -84,7 +84,10 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         Assert.InRange(refused.Number("retryAfterMs"), 1, 60_000);
         Assert.InRange(int.Parse(refused.Headers["Retry-After"], System.Globalization.CultureInfo.InvariantCulture), 1, 60);
         Assert.Contains("closed", refused.Text("detail"), StringComparison.Ordinal);
-        Assert.Equal(["name", "held", "mode", "holders", "waiters", "queueLength", "lockDelayRemainingMs"], state.Expect(200).Json.Select(member => member.Key));
+        Assert.Equal(
+            ["name", "held", "mode", "holders", "waiters", "queueLength", "lockDelayRemainingMs"],
+            state.Expect(200).Json.Select(member => member.Key)
+        );
         Assert.False((bool)state.Json["held"]!);
         Assert.InRange(state.Number("lockDelayRemainingMs"), 1, 60_000);
         await ForceReleaseAsync();
@@ -93,7 +96,8 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
 
     private Task<Answer> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{Lock}/acquire", json);
 
-    private Task<Answer> RenewAsync(Answer granted) => fixture.Caller.PostAsync($"{Lock}/renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}"}""");
+    private Task<Answer> RenewAsync(Answer granted) =>
+        fixture.Caller.PostAsync($"{Lock}/renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}"}""");
 
     private Task<Answer> ForceReleaseAsync(string query = "", string? key = null) =>
         fixture.Caller.SendAsync(HttpMethod.Delete, Lock + query, null, key is null ? [] : [("Idempotency-Key", key)]);

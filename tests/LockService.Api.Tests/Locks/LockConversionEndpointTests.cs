@@ -32,7 +32,9 @@ public sealed class LockConversionEndpointTests(ServiceFixture fixture)
         (await ConvertAsync(first, "exclusive", 100)).ExpectProblem(409, "lock-held");
 
         Task<Answer> waiting = ConvertAsync(first, "exclusive", 60_000);
-        await LockService.Testing.Eventually.TrueAsync("it waits", async () => (await fixture.Caller.GetAsync(_lock)).Number("queueLength") == 1);
+        await LockService.Testing.Eventually.TrueAsync("it waits", async () =>
+            (await fixture.Caller.GetAsync(_lock)).Number("queueLength") == 1
+        );
         (await ConvertAsync(second, "exclusive", 60_000)).ExpectProblem(409, "conversion-conflict");
 
         (await fixture.Caller.PostAsync($"{_lock}/release", $$"""{"leaseId":"{{second.Text("leaseId")}}"}""")).Expect(204);

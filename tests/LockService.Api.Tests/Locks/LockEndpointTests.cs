@@ -21,7 +21,9 @@ public class LockEndpointTests(ServiceFixture fixture)
         JsonObject json = answer.Expect(200).Json;
         Assert.Equal("application/json; charset=utf-8", answer.Headers["Content-Type"]);
         Assert.Equal(
-            ["name", "leaseId", "fencingToken", "mode", "owner", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"], json.Select(member => member.Key));
+            ["name", "leaseId", "fencingToken", "mode", "owner", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"],
+            json.Select(member => member.Key)
+        );
         Assert.Equal(_lock, $"/v1/locks/{answer.Text("name")}");
         Assert.Equal("shared", answer.Text("mode"));
         Assert.Equal("Jörg 7", answer.Text("owner"));
@@ -47,7 +49,9 @@ public class LockEndpointTests(ServiceFixture fixture)
         refused.ExpectProblem(409, "lock-held");
         JsonNode holder = Assert.Single(refused.Json["holders"]!.AsArray())!;
         Assert.Equal(
-            ["owner", "mode", "fencingToken", "acquiredAt", "remainingMs", "metadata"], holder.AsObject().Select(member => member.Key));
+            ["owner", "mode", "fencingToken", "acquiredAt", "remainingMs", "metadata"],
+            holder.AsObject().Select(member => member.Key)
+        );
         Assert.Equal("first", (string)holder["owner"]!);
         Assert.Equal("exclusive", (string)holder["mode"]!);
         Assert.Equal(granted.Number("fencingToken"), (long)holder["fencingToken"]!);
@@ -232,7 +236,10 @@ public class LockEndpointTests(ServiceFixture fixture)
         await AcquireAsync("""{"owner":"first"}""");
         using var http = new HttpClient { BaseAddress = fixture.Service.Address };
         var caller = new Caller(http);
-        Task<Answer>[] waiting = [.. Enumerable.Range(0, ServiceFixture.MaxWaiters).Select(_ => caller.PostAsync($"{_lock}/acquire", """{"waitMs":60000}"""))];
+        Task<Answer>[] waiting =
+        [
+            .. Enumerable.Range(0, ServiceFixture.MaxWaiters).Select(_ => caller.PostAsync($"{_lock}/acquire", """{"waitMs":60000}""")),
+        ];
         await WaitersAsync(ServiceFixture.MaxWaiters);
 
         Answer refused = await AcquireAsync("""{"waitMs":60000}""");
@@ -254,10 +261,11 @@ public class LockEndpointTests(ServiceFixture fixture)
 
     private Task<Answer> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{_lock}/acquire", json);
 
-    private Task<Answer> RenewAsync(string lease, string more = "") => fixture.Caller.PostAsync($"{_lock}/renew", $$"""{"leaseId":"{{lease}}"{{more}}}""");
+    private Task<Answer> RenewAsync(string lease, string more = "") =>
+        fixture.Caller.PostAsync($"{_lock}/renew", $$"""{"leaseId":"{{lease}}"{{more}}}""");
 
     private Task<Answer> ReleaseAsync(string lease) => fixture.Caller.PostAsync($"{_lock}/release", $$"""{"leaseId":"{{lease}}"}""");
 
-    private Task WaitersAsync(int count) => Eventually.TrueAsync(
-        $"{count} wait", async () => (await fixture.Caller.GetAsync(_lock)).Number("queueLength") == count);
+    private Task WaitersAsync(int count) =>
+        Eventually.TrueAsync($"{count} wait", async () => (await fixture.Caller.GetAsync(_lock)).Number("queueLength") == count);
 }

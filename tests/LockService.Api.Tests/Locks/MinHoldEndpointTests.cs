@@ -60,9 +60,11 @@ public sealed class MinHoldEndpointTests(ServiceFixture fixture)
 
     private Task<Answer> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{Lock}/acquire", json);
 
-    private Task<Answer> ReleaseAsync(Answer granted, bool reopen = false, string? key = null) => fixture.Caller.SendAsync(
-        HttpMethod.Post,
-        $"{Lock}/release",
-        $$"""{"leaseId":"{{granted.Text("leaseId")}}","reopen":{{(reopen ? "true" : "false")}}}""",
-        key is null ? [] : [("Idempotency-Key", key)]);
+    private Task<Answer> ReleaseAsync(Answer granted, bool reopen = false, string? key = null) =>
+        fixture.Caller.SendAsync(
+            HttpMethod.Post,
+            $"{Lock}/release",
+            $$"""{"leaseId":"{{granted.Text("leaseId")}}","reopen":{{(reopen ? "true" : "false")}}}""",
+            key is null ? [] : [("Idempotency-Key", key)]
+        );
 }

@@ -22,7 +22,8 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
 
         Assert.Equal(
             ["locks", "leaseId", "fencingToken", "owner", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"],
-            answer.Expect(200).Json.Select(member => member.Key));
+            answer.Expect(200).Json.Select(member => member.Key)
+        );
         JsonObject[] locks = [.. answer.Json["locks"]!.AsArray().Select(one => one!.AsObject())];
         Assert.All(locks, one => Assert.Equal(["name", "mode", "fencingToken"], one.Select(member => member.Key)));
         Assert.Equal([(_a, "exclusive"), (_b, "shared")], locks.Select(one => ((string)one["name"]!, (string)one["mode"]!)));
@@ -44,7 +45,9 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
             Answer state = await fixture.Caller.GetAsync($"/v1/locks/{name}");
             JsonNode holder = Assert.Single(state.Expect(200).Json["holders"]!.AsArray())!;
             Assert.Equal(
-                ["owner", "mode", "fencingToken", "acquiredAt", "remainingMs", "metadata"], holder.AsObject().Select(member => member.Key));
+                ["owner", "mode", "fencingToken", "acquiredAt", "remainingMs", "metadata"],
+                holder.AsObject().Select(member => member.Key)
+            );
             Assert.Equal("127.0.0.1", (string)holder["owner"]!);
             Assert.Equal(granted.Number("fencingToken"), (long)holder["fencingToken"]!);
             Assert.InRange((long)holder["remainingMs"]!, 30_000, 60_000);
@@ -63,7 +66,9 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
         refused.ExpectProblem(409, "lock-held");
         JsonNode holder = Assert.Single(refused.Json["holders"]!.AsArray())!;
         Assert.Equal(
-            ["owner", "mode", "fencingToken", "acquiredAt", "remainingMs", "metadata", "name"], holder.AsObject().Select(member => member.Key));
+            ["owner", "mode", "fencingToken", "acquiredAt", "remainingMs", "metadata", "name"],
+            holder.AsObject().Select(member => member.Key)
+        );
         Assert.Equal((_b, "first"), ((string)holder["name"]!, (string)holder["owner"]!));
         Assert.Equal(other.Number("fencingToken"), (long)holder["fencingToken"]!);
         Assert.Equal(0, refused.Number("queueLength"));
@@ -102,7 +107,10 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
         }
 
         Answer renewed = await fixture.Caller.PostAsync("/v1/multilocks/renew", lease);
-        Answer longer = await fixture.Caller.PostAsync("/v1/multilocks/renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":90000}""");
+        Answer longer = await fixture.Caller.PostAsync(
+            "/v1/multilocks/renew",
+            $$"""{"leaseId":"{{granted.Text("leaseId")}}","ttlMs":90000}"""
+        );
         Answer released = await fixture.Caller.PostAsync("/v1/multilocks/release", lease);
 
         Assert.Equal(granted.Json.Select(member => member.Key), renewed.Expect(200).Json.Select(member => member.Key));
@@ -123,7 +131,8 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
 
         Assert.Equal(
             ["kind", "names", "owner", "fencingToken", "remainingMs", "ttlMs", "acquiredAt", "metadata", "locks"],
-            lease.Expect(200).Json.Select(member => member.Key));
+            lease.Expect(200).Json.Select(member => member.Key)
+        );
         Assert.Equal("multilock", lease.Text("kind"));
         Assert.Equal([_a, _b], lease.Json["names"]!.AsArray().Select(name => (string)name!));
         Assert.Equal(granted.Json["locks"]!.ToJsonString(), lease.Json["locks"]!.ToJsonString());
@@ -168,7 +177,13 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
     [InlineData("""{"locks":[{"name":"a"},{"name":"b"},{"name":"a","mode":"shared"}]}""", "locks[2].name")]
     [InlineData("""{"locks":[{"name":"a","mode":"write"}]}""", "locks[0].mode")]
     [InlineData("""{"locks":[{"name":"a","ttlMs":1000}]}""", "locks[0].ttlMs")]
-    [InlineData("""{"locks":[{"name":"a"}],"ttlMs":499,"waitMs":-1,"owner":"","metadata":{"k":null}}""", "ttlMs", "waitMs", "owner", "metadata.k")]
+    [InlineData(
+        """{"locks":[{"name":"a"}],"ttlMs":499,"waitMs":-1,"owner":"","metadata":{"k":null}}""",
+        "ttlMs",
+        "waitMs",
+        "owner",
+        "metadata.k"
+    )]
     [InlineData("""{"locks":[{"name":"a"}],"mode":"shared"}""", "mode")]
     public async Task What_is_wrong_is_told_and_nothing_is_done(string json, params string[] errors)
     {
@@ -187,8 +202,11 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
 
         Assert.Equal(MultiLocks.MaxLocks, MultiAcquireRequest.MaxLocks);
 
-        Task<Answer> PostAsync(string[] locks) => fixture.Caller.PostAsync(
-            "/v1/multilocks/acquire", $$"""{"locks":[{{string.Join(',', locks.Select(name => $$"""{"name":"{{name}}"}"""))}}]}""");
+        Task<Answer> PostAsync(string[] locks) =>
+            fixture.Caller.PostAsync(
+                "/v1/multilocks/acquire",
+                $$"""{"locks":[{{string.Join(',', locks.Select(name => $$"""{"name":"{{name}}"}"""))}}]}"""
+            );
     }
 
     [Theory]
@@ -221,6 +239,8 @@ public sealed class MultiLockEndpointTests(ServiceFixture fixture)
 
     private string Body(string more) => $$"""{"locks":[{"name":"{{_b}}","mode":"shared"},{"name":"{{_a}}"}]{{more}}}""";
 
-    private Task WaitersAsync(int count) => Eventually.TrueAsync(
-        $"{count} wait", async () => (await fixture.Caller.GetAsync($"/v1/locks/{_a}")).Number("queueLength") == count);
+    private Task WaitersAsync(int count) =>
+        Eventually.TrueAsync($"{count} wait", async () =>
+            (await fixture.Caller.GetAsync($"/v1/locks/{_a}")).Number("queueLength") == count
+        );
 }

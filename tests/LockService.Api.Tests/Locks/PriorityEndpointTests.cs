@@ -31,11 +31,15 @@ public sealed class PriorityEndpointTests(ServiceFixture fixture)
             fixture.Caller.PostAsync($"{path}/{ask}", $$"""{{{who}}"{{name}}","priority":{{priority}},"waitMs":60000}""");
 
         Task QueueIsAsync(params string[] names) => Eventually.TrueAsync($"{string.Join(", ", names)} wait", async () =>
-        {
-            Answer state = await fixture.Caller.GetAsync(path);
-            return state.Json[kind == "elections" ? "candidates" : "waiters"]!.AsArray().Select(one => (string?)(kind == "elections" ? one : one!["owner"])).SequenceEqual(names);
-        });
+            {
+                Answer state = await fixture.Caller.GetAsync(path);
+                return state.Json[kind == "elections" ? "candidates" : "waiters"]!
+                    .AsArray()
+                    .Select(one => (string?)(kind == "elections" ? one : one!["owner"]))
+                    .SequenceEqual(names);
+            });
 
-        async Task GiveBackAsync(Answer granted) => (await fixture.Caller.PostAsync($"{path}/{giveBack}", $$"""{"leaseId":"{{granted.Text("leaseId")}}"}""")).Expect(204);
+        async Task GiveBackAsync(Answer granted) =>
+            (await fixture.Caller.PostAsync($"{path}/{giveBack}", $$"""{"leaseId":"{{granted.Text("leaseId")}}"}""")).Expect(204);
     }
 }

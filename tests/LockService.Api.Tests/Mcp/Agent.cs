@@ -37,7 +37,10 @@ internal sealed class Agent(McpClient client) : IAsyncDisposable
 
     private async Task<JsonObject> CallAsync(string tool, string arguments, bool isError)
     {
-        Dictionary<string, object?> values = JsonNode.Parse(arguments)!.AsObject().ToDictionary(argument => argument.Key, argument => (object?)argument.Value);
+        Dictionary<string, object?> values = JsonNode
+            .Parse(arguments)!
+            .AsObject()
+            .ToDictionary(argument => argument.Key, argument => (object?)argument.Value);
         CallToolResult result = await client.CallToolAsync(tool, values);
         string text = Assert.IsType<TextContentBlock>(Assert.Single(result.Content)).Text;
         Assert.True((result.IsError ?? false) == isError, $"{tool} answered {text}");

@@ -12,7 +12,8 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     private Agent _ann = null!;
     private Agent _bob = null!;
 
-    public async Task InitializeAsync() => (_ann, _bob) = (await Agent.ConnectAsync(fixture.Service), await Agent.ConnectAsync(fixture.Service));
+    public async Task InitializeAsync() =>
+        (_ann, _bob) = (await Agent.ConnectAsync(fixture.Service), await Agent.ConnectAsync(fixture.Service));
 
     public async Task DisposeAsync()
     {
@@ -25,7 +26,11 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     {
         JsonObject lease = await _ann.CallAsync("acquire_lock", $$"""{"name":"{{_name}}","owner":"ann","purpose":"fix the login"}""");
 
-        JsonObject refused = await _bob.RefusedAsync("acquire_lock", $$"""{"name":"{{_name}}","owner":"bob","purpose":"deploy"}""", "lock-held");
+        JsonObject refused = await _bob.RefusedAsync(
+            "acquire_lock",
+            $$"""{"name":"{{_name}}","owner":"bob","purpose":"deploy"}""",
+            "lock-held"
+        );
 
         Assert.Equal(600_000, (long)lease["ttlMs"]!);
         JsonNode holder = refused["holders"]![0]!;
@@ -41,13 +46,20 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     {
         JsonObject first = await _ann.CallAsync("acquire_lock", $$"""{"name":"{{_name}}","owner":"ann","purpose":"tests"}""");
         string lease = $$"""{"name":"{{_name}}","leaseId":"{{first["leaseId"]}}"}""";
-        Task<JsonObject> waiting = _bob.CallAsync("acquire_lock", $$"""{"name":"{{_name}}","owner":"bob","purpose":"tests","waitMs":50000}""");
+        Task<JsonObject> waiting = _bob.CallAsync(
+            "acquire_lock",
+            $$"""{"name":"{{_name}}","owner":"bob","purpose":"tests","waitMs":50000}"""
+        );
         await Eventually.TrueAsync("bob waits", async () => await CountWaitersAsync() == 1);
 
         await _ann.CallAsync("release_lock", lease);
 
         Assert.True((long)(await waiting)["fencingToken"]! > (long)first["fencingToken"]!);
-        Assert.Contains("somebody else may be at work", (string)(await _ann.RefusedAsync("renew_lock", lease, "lease-lost"))["hint"]!, StringComparison.Ordinal);
+        Assert.Contains(
+            "somebody else may be at work",
+            (string)(await _ann.RefusedAsync("renew_lock", lease, "lease-lost"))["hint"]!,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -55,7 +67,8 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     {
         JsonObject first = await _ann.CallAsync("acquire_lock", $$"""{"name":"{{_name}}","owner":"ann","purpose":"tests"}""");
         using var gone = new CancellationTokenSource();
-        string ask = $$$"""{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"acquire_lock","arguments":{"name":"{{{_name}}}","owner":"bob","purpose":"x","waitMs":50000} } }""";
+        string ask =
+            $$$"""{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"acquire_lock","arguments":{"name":"{{{_name}}}","owner":"bob","purpose":"x","waitMs":50000} } }""";
         Task<HttpResponseMessage> waiting = SendAsync(ask, gone.Token);
         await Eventually.TrueAsync("bob waits", async () => await CountWaitersAsync() == 1);
 
@@ -73,7 +86,10 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
         string ask = $$"""{"name":"{{_name}}","owner":"ann","purpose":"tests"}""";
         JsonObject lease = await _ann.CallAsync("acquire_lock", ask);
 
-        JsonObject again = await _ann.CallAsync("acquire_lock", ask.Replace("}", $$""","leaseId":"{{lease["leaseId"]}}"}""", StringComparison.Ordinal));
+        JsonObject again = await _ann.CallAsync(
+            "acquire_lock",
+            ask.Replace("}", $$""","leaseId":"{{lease["leaseId"]}}"}""", StringComparison.Ordinal)
+        );
 
         Assert.Equal((string)lease["leaseId"]!, (string)again["leaseId"]!);
         Assert.Equal((long)lease["fencingToken"]!, (long)again["fencingToken"]!);
@@ -82,7 +98,10 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     [Fact]
     public async Task A_renewal_keeps_the_length_of_the_lease()
     {
-        JsonObject lease = await _ann.CallAsync("acquire_lock", $$"""{"name":"{{_name}}","owner":"ann","purpose":"tests","ttlMs":3600000}""");
+        JsonObject lease = await _ann.CallAsync(
+            "acquire_lock",
+            $$"""{"name":"{{_name}}","owner":"ann","purpose":"tests","ttlMs":3600000}"""
+        );
 
         JsonObject renewed = await _ann.CallAsync("renew_lock", $$"""{"name":"{{_name}}","leaseId":"{{lease["leaseId"]}}"}""");
 
@@ -103,7 +122,10 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
 
         Assert.Equal("Review \"login\"", (string)again["body"]!);
         Assert.Equal(600_000, (long)again["leaseMs"]!);
-        Assert.Equal(1, (int)(await _bob.CallAsync("ack_message", $$"""{"queue":"{{_name}}","leaseId":"{{again["leaseId"]}}"}"""))["acked"]!);
+        Assert.Equal(
+            1,
+            (int)(await _bob.CallAsync("ack_message", $$"""{"queue":"{{_name}}","leaseId":"{{again["leaseId"]}}"}"""))["acked"]!
+        );
         await _ann.RefusedAsync("ack_message", mine, "lease-lost");
     }
 
@@ -135,14 +157,26 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
         string change = $$"""{"name":"{{_name}}","text":"Brot","comment":"new","etag":"{{read["etag"]}}"}""";
         await _bob.CallAsync("write_note", change);
 
-        JsonObject refused = await _ann.RefusedAsync("write_note", change.Replace("Brot", "Wein", StringComparison.Ordinal), "precondition-failed");
+        JsonObject refused = await _ann.RefusedAsync(
+            "write_note",
+            change.Replace("Brot", "Wein", StringComparison.Ordinal),
+            "precondition-failed"
+        );
         await _ann.RefusedAsync("write_note", $$"""{"name":"{{_name}}","text":"Wein","comment":"new"}""", "precondition-failed");
 
         Assert.Contains("read_note", (string)refused["hint"]!, StringComparison.Ordinal);
         Assert.Equal("Brot", (string)(await _ann.CallAsync("read_note", $$"""{"name":"{{_name}}"}"""))["text"]!);
         Assert.Equal("Käse", (string)(await _ann.CallAsync("read_note", $$"""{"name":"{{_name}}","version":1}"""))["text"]!);
-        Assert.Equal(["new", "ann: first"], (await _ann.CallAsync("list_note_versions", $$"""{"name":"{{_name}}"}"""))["items"]!.AsArray().Select(version => (string)version!["comment"]!));
-        Assert.Equal(2, (int)Assert.Single((await _ann.CallAsync("list_notes", $$"""{"prefix":"{{_name}}"}"""))["items"]!.AsArray())!["version"]!);
+        Assert.Equal(
+            ["new", "ann: first"],
+            (await _ann.CallAsync("list_note_versions", $$"""{"name":"{{_name}}"}"""))["items"]!
+                .AsArray()
+                .Select(version => (string)version!["comment"]!)
+        );
+        Assert.Equal(
+            2,
+            (int)Assert.Single((await _ann.CallAsync("list_notes", $$"""{"prefix":"{{_name}}"}"""))["items"]!.AsArray())!["version"]!
+        );
     }
 
     [Fact]
@@ -169,14 +203,21 @@ public sealed class AgentTests(ServiceFixture fixture) : IAsyncLifetime
     {
         JsonObject refused = await _ann.RefusedAsync(tool, arguments, "invalid-request");
 
-        Assert.Equal(members.Order(StringComparer.Ordinal), refused["errors"]!.AsObject().Select(error => error.Key).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            members.Order(StringComparer.Ordinal),
+            refused["errors"]!.AsObject().Select(error => error.Key).Order(StringComparer.Ordinal)
+        );
     }
 
-    private async Task<int> CountWaitersAsync() => (int)(await _ann.CallAsync("list_locks", $$"""{"prefix":"{{_name}}"}"""))["items"]![0]!["queueLength"]!;
+    private async Task<int> CountWaitersAsync() =>
+        (int)(await _ann.CallAsync("list_locks", $$"""{"prefix":"{{_name}}"}"""))["items"]![0]!["queueLength"]!;
 
     private async Task<HttpResponseMessage> SendAsync(string message, CancellationToken cancellation)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/mcp") { Content = new StringContent(message, null, "application/json") };
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/mcp")
+        {
+            Content = new StringContent(message, null, "application/json"),
+        };
         request.Headers.Add("Accept", "application/json, text/event-stream");
         return await fixture.Service.Http.SendAsync(request, cancellation);
     }
@@ -190,7 +231,11 @@ public sealed class AgentShutdownTests() : ClusterTests(1)
     {
         await using Agent agent = await Agent.ConnectAsync(Cluster.One);
         (await Caller.PostAsync("/v1/locks/a/acquire")).Expect(200);
-        Task<JsonObject> waiting = agent.RefusedAsync("acquire_lock", """{"name":"a","owner":"ann","purpose":"tests","waitMs":50000}""", "draining");
+        Task<JsonObject> waiting = agent.RefusedAsync(
+            "acquire_lock",
+            """{"name":"a","owner":"ann","purpose":"tests","waitMs":50000}""",
+            "draining"
+        );
         await Eventually.TrueAsync("one waits", async () => (await Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 1);
 
         await Cluster.One.TerminateAsync();

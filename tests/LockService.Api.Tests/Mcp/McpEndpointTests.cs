@@ -37,11 +37,15 @@ public sealed class McpEndpointTests(ServiceFixture fixture)
             list_note_versions(name) reads
             increment_counter(name, by?, key?)
             """,
-            string.Join('\n', tools.Select(Signature)));
+            string.Join('\n', tools.Select(Signature))
+        );
         Assert.All(tools, tool => Assert.False(string.IsNullOrEmpty(tool.Description)));
-        Assert.All(
-            tools.SelectMany(tool => tool.InputSchema.GetProperty("properties").EnumerateObject()),
-            argument => Assert.True(argument.Value.GetProperty("type").GetString() is "string" or "integer" && argument.Value.GetProperty("description").GetString()!.Length > 0));
+        Assert.All(tools.SelectMany(tool => tool.InputSchema.GetProperty("properties").EnumerateObject()), argument =>
+            Assert.True(
+                argument.Value.GetProperty("type").GetString() is "string" or "integer"
+                    && argument.Value.GetProperty("description").GetString()!.Length > 0
+            )
+        );
         Assert.Contains("list_locks", agent.Client.ServerInstructions!, StringComparison.Ordinal);
     }
 
@@ -49,7 +53,8 @@ public sealed class McpEndpointTests(ServiceFixture fixture)
     public async Task One_request_without_a_session_calls_a_tool()
     {
         string name = $"plain-{Guid.NewGuid():n}";
-        string call = $$$$"""{"jsonrpc":"2.0","id":7,"method":"tools/call","params":{"name":"increment_counter","arguments":{"name":"{{{{name}}}}","by":3}}}""";
+        string call =
+            $$$$"""{"jsonrpc":"2.0","id":7,"method":"tools/call","params":{"name":"increment_counter","arguments":{"name":"{{{{name}}}}","by":3}}}""";
         using var request = new HttpRequestMessage(HttpMethod.Post, "/mcp") { Content = new StringContent(call, null, "application/json") };
         request.Headers.Add(s_accept.Name, s_accept.Value);
 
@@ -67,7 +72,8 @@ public sealed class McpEndpointTests(ServiceFixture fixture)
         using SocketClient socket = await SocketClient.ConnectAsync(fixture.Service.Address);
 
         JsonObject answer = await socket.AskAsync(
-            $$$$"""{"post":"/mcp","headers":{"Accept":"{{{{s_accept.Value}}}}"},"body":{"jsonrpc":"2.0","id":7,"method":"tools/call","params":{"name":"list_locks","arguments":{} } } }""");
+            $$$$"""{"post":"/mcp","headers":{"Accept":"{{{{s_accept.Value}}}}"},"body":{"jsonrpc":"2.0","id":7,"method":"tools/call","params":{"name":"list_locks","arguments":{} } } }"""
+        );
 
         Assert.Equal("200", answer["status"]?.ToJsonString());
     }
@@ -79,7 +85,8 @@ public sealed class McpEndpointTests(ServiceFixture fixture)
 
         (await caller.PostAsync("/mcp", "{", s_accept)).Expect(400);
         (await caller.PostAsync("/mcp", new string('[', 100) + new string(']', 100), s_accept)).Expect(400);
-        string half = """{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"write_note","arguments":{"name":"a","comment":"x","text":"cut \ud83d"} } }""";
+        string half =
+            """{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"write_note","arguments":{"name":"a","comment":"x","text":"cut \ud83d"} } }""";
         (await caller.PostAsync("/mcp", half, s_accept)).ExpectProblem(400, "invalid-request");
         (await caller.PostAsync("/mcp", "{}", s_accept, ("Content-Type", "text/plain"))).ExpectProblem(415, "unsupported-media-type");
         (await caller.PostAsync("/mcp", $"\"{new string('x', 1024 * 1024)}\"", s_accept)).ExpectProblem(413, "too-large");
@@ -90,7 +97,10 @@ public sealed class McpEndpointTests(ServiceFixture fixture)
     private static string Signature(Tool tool)
     {
         string[] required = [.. tool.InputSchema.GetProperty("required").EnumerateArray().Select(name => name.GetString()!)];
-        IEnumerable<string> arguments = tool.InputSchema.GetProperty("properties").EnumerateObject().Select(one => required.Contains(one.Name) ? one.Name : $"{one.Name}?");
+        IEnumerable<string> arguments = tool
+            .InputSchema.GetProperty("properties")
+            .EnumerateObject()
+            .Select(one => required.Contains(one.Name) ? one.Name : $"{one.Name}?");
         return $"{tool.Name}({string.Join(", ", arguments)}){(tool.Annotations!.ReadOnlyHint == true ? " reads" : "")}";
     }
 }
@@ -127,5 +137,11 @@ public sealed class McpPermissionTests(KeyedService service)
 
     [Fact]
     public async Task Without_a_key_nobody_gets_in() =>
-        (await service.Nobody.PostAsync("/mcp", """{"jsonrpc":"2.0","id":1,"method":"tools/list"}""", ("Accept", "application/json, text/event-stream"))).ExpectProblem(401, "unauthenticated");
+        (
+            await service.Nobody.PostAsync(
+                "/mcp",
+                """{"jsonrpc":"2.0","id":1,"method":"tools/list"}""",
+                ("Accept", "application/json, text/event-stream")
+            )
+        ).ExpectProblem(401, "unauthenticated");
 }

@@ -10,7 +10,8 @@ namespace LockService.Api.Tests.Mcp;
 
 public sealed class SilentAgentTests
 {
-    private const string Call = """{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"read_note","arguments":{"name":"large"}}}""";
+    private const string Call =
+        """{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"read_note","arguments":{"name":"large"}}}""";
 
     [Fact]
     [SuppressMessage("Reliability", "CA2000", Justification = "The list's clients are disposed in the end.")]
@@ -18,7 +19,9 @@ public sealed class SilentAgentTests
     {
         await using ServiceAlone service = await ServiceAlone.StartAsync("MaxUnreadMegabytes=8");
         // Each of its characters takes several bytes in an answer.
-        (await service.Caller.SendAsync(HttpMethod.Put, "/v1/config/large", new string('"', 500_000), ("Content-Type", "text/plain"))).Expect(201);
+        (
+            await service.Caller.SendAsync(HttpMethod.Put, "/v1/config/large", new string('"', 500_000), ("Content-Type", "text/plain"))
+        ).Expect(201);
         List<TcpClient> silent = [];
 
         await Eventually.TrueAsync("there is too much to read", async () =>
@@ -35,7 +38,9 @@ public sealed class SilentAgentTests
     {
         // Its 384 MiB have room for all answers of some 3 MB, however slowly they are read, and for the 150 MB that it takes to make one, but not three at the same time.
         await using ServiceAlone service = await ServiceAlone.StartAsync(["DOTNET_GCHeapHardLimit=0x18000000"], ["MaxUnreadMegabytes=512"]);
-        (await service.Caller.SendAsync(HttpMethod.Put, "/v1/config/large", new string('"', 500_000), ("Content-Type", "text/plain"))).Expect(201);
+        (
+            await service.Caller.SendAsync(HttpMethod.Put, "/v1/config/large", new string('"', 500_000), ("Content-Type", "text/plain"))
+        ).Expect(201);
 
         string[] answers = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => ReadAsync(service.Process.Http)));
 
@@ -48,7 +53,8 @@ public sealed class SilentAgentTests
     {
         await using ServiceAlone service = await ServiceAlone.StartAsync();
         (await service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
-        string call = $$"""{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"_meta":{"x":"{{new string('x', 100_000)}}"},"name":"acquire_lock","arguments":{"name":"a","owner":"b","purpose":"c","waitMs":600000} } }""";
+        string call =
+            $$"""{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"_meta":{"x":"{{new string('x', 100_000)}}"},"name":"acquire_lock","arguments":{"name":"a","owner":"b","purpose":"c","waitMs":600000} } }""";
 
         string answer = await Eventually.CompletesAsync("there is an answer", ReadAsync(service.Process.Http, call));
 
@@ -67,7 +73,8 @@ public sealed class SilentAgentTests
     {
         var client = new TcpClient { ReceiveBufferSize = 4096 };
         await client.ConnectAsync(address.Host, address.Port);
-        string head = $"POST /mcp HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nAccept: application/json, text/event-stream\r\nContent-Length: {Call.Length}\r\n\r\n";
+        string head =
+            $"POST /mcp HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nAccept: application/json, text/event-stream\r\nContent-Length: {Call.Length}\r\n\r\n";
         await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head + Call));
         return client;
     }

@@ -18,7 +18,9 @@ public sealed class OnceEndpointTests(ServiceFixture fixture)
         (await PutAsync($$"""{"leaseId":"{{loader.Text("leaseId")}}","value":{"a":[1,null] } }""")).Expect(204);
 
         Assert.Equal(
-            ["key", "role", "leaseId", "fencingToken", "owner", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"], loader.Json.Select(member => member.Key));
+            ["key", "role", "leaseId", "fencingToken", "owner", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"],
+            loader.Json.Select(member => member.Key)
+        );
         Assert.Equal((_key, "loader", 60_000), (loader.Text("key"), loader.Text("role"), loader.Number("ttlMs")));
         refused.ExpectProblem(409, "not-loaded");
         Assert.Equal(("1", 1_000), (refused.Headers["Retry-After"], refused.Number("retryAfterMs")));

@@ -22,7 +22,8 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
 
         Assert.True(
             await File.ReadAllTextAsync(committed) == generated.Body,
-            "openapi.yaml is stale: run this test with UPDATE_OPENAPI=1 in the environment and commit the file.");
+            "openapi.yaml is stale: run this test with UPDATE_OPENAPI=1 in the environment and commit the file."
+        );
     }
 
     [Fact]
@@ -40,7 +41,8 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
         var committed = Directory.GetFiles(folder).ToDictionary(file => Path.GetFileName(file), File.ReadAllText);
         Assert.True(
             committed.Count == pages.Count && pages.All(page => committed.GetValueOrDefault(page.Key) == page.Value),
-            "docs/reference is stale: run this test with UPDATE_OPENAPI=1 in the environment and commit the files.");
+            "docs/reference is stale: run this test with UPDATE_OPENAPI=1 in the environment and commit the files."
+        );
     }
 
     [Theory]
@@ -65,7 +67,8 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
 
             Assert.True(
                 operation["responses"]!.AsObject().ContainsKey($"{(int)answer.Status}") && (int)answer.Status < 500,
-                $"{method} {path} answered {answer}");
+                $"{method} {path} answered {answer}"
+            );
         }
     }
 
@@ -75,12 +78,21 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
         foreach ((string method, string path, JsonObject operation) in await OperationsAsync())
         {
             string route = $"{method} {path}";
-            Assert.True(operation["summary"] is not null && operation["description"] is not null && operation["operationId"] is not null, route);
+            Assert.True(
+                operation["summary"] is not null && operation["description"] is not null && operation["operationId"] is not null,
+                route
+            );
             Assert.True(operation["requestBody"] is not { } body || body["content"]!["application/json"]!["example"] is not null, route);
             foreach ((string status, JsonNode? response) in operation["responses"]!.AsObject())
             {
                 bool needsContent = status is not ("204" or "304");
-                Assert.True(!needsContent || response!["content"]!.AsObject().All(content => content.Value!["example"] is not null || content.Value["examples"] is not null), $"{route} {status}");
+                Assert.True(
+                    !needsContent
+                        || response!["content"]!
+                            .AsObject()
+                            .All(content => content.Value!["example"] is not null || content.Value["examples"] is not null),
+                    $"{route} {status}"
+                );
             }
         }
     }
@@ -90,11 +102,15 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     {
         JsonObject schemas = (await DocumentAsync())["components"]!["schemas"]!.AsObject();
 
-        JsonObject[] properties = [.. schemas.SelectMany(schema => PropertiesOf(schema.Value!)).Select(property => property.Value!.AsObject())];
+        JsonObject[] properties =
+        [
+            .. schemas.SelectMany(schema => PropertiesOf(schema.Value!)).Select(property => property.Value!.AsObject()),
+        ];
         Assert.NotEmpty(properties);
         Assert.All(
             properties.Where(property => property["type"]?.ToJsonString().Contains("integer", StringComparison.Ordinal) == true),
-            property => Assert.NotNull(property["format"]));
+            property => Assert.NotNull(property["format"])
+        );
     }
 
     [Fact]
@@ -114,8 +130,10 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
             {
                 var body = operation["requestBody"]!["content"]!["application/json"]!["example"]!.DeepClone().AsObject();
                 body[member] = null;
-                if ((body.Count == 1 && operation["requestBody"]!["required"] is not null)
-                    || (path, member) is ("/v1/schedules/{name}", "cron") or ("/v1/rate-limits/{name}/take", "windowMs"))
+                if (
+                    (body.Count == 1 && operation["requestBody"]!["required"] is not null)
+                    || (path, member) is ("/v1/schedules/{name}", "cron") or ("/v1/rate-limits/{name}/take", "windowMs")
+                )
                 {
                     // Of some of this command's members none is required, but one of them is.
                     continue;
@@ -144,7 +162,10 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
                 {
                     Assert.False(property.Value!.AsObject().ContainsKey("default"), $"{path}: {property.Key}");
                     JsonNode? type = property.Value["type"] ?? property.Value["oneOf"];
-                    Assert.True(type is null || type.ToJsonString().Contains("\"null\"", StringComparison.Ordinal), $"{path}: {property.Key}");
+                    Assert.True(
+                        type is null || type.ToJsonString().Contains("\"null\"", StringComparison.Ordinal),
+                        $"{path}: {property.Key}"
+                    );
                 });
             }
         }
@@ -172,10 +193,15 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
         {
             foreach ((string status, JsonNode? response) in operation["responses"]!.AsObject())
             {
-                foreach ((string code, JsonNode? example) in response!["content"]?["application/problem+json"]?["examples"]?.AsObject() ?? [])
+                foreach (
+                    (string code, JsonNode? example) in response!["content"]?["application/problem+json"]?["examples"]?.AsObject() ?? []
+                )
                 {
                     JsonNode problem = Follow(document, example!)["value"]!;
-                    Assert.True(code == (string)problem["code"]! && status == $"{problem["status"]}", $"{method} {path} {status} {code}: {problem.ToJsonString()}");
+                    Assert.True(
+                        code == (string)problem["code"]! && status == $"{problem["status"]}",
+                        $"{method} {path} {status} {code}: {problem.ToJsonString()}"
+                    );
                     examples++;
                 }
             }
@@ -191,12 +217,21 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
         int problems = 0;
         foreach ((string method, string path, JsonObject operation) in await OperationsAsync())
         {
-            foreach (JsonNode content in operation["responses"]!.AsObject().Select(response => response.Value!["content"]?["application/problem+json"]).OfType<JsonNode>())
+            foreach (
+                JsonNode content in operation["responses"]!
+                    .AsObject()
+                    .Select(response => response.Value!["content"]?["application/problem+json"])
+                    .OfType<JsonNode>()
+            )
             {
-                IEnumerable<JsonNode> types = content["schema"]!["oneOf"]?.AsArray().Select(type => type!["allOf"]?[0] ?? type!) ?? [content["schema"]!];
+                IEnumerable<JsonNode> types = content["schema"]!["oneOf"]?.AsArray().Select(type => type!["allOf"]?[0] ?? type!)
+                    ?? [content["schema"]!];
                 string[] codes = [.. types.Select(type => (string)PropertiesOf(Follow(document, type))["code"]!["const"]!)];
 
-                Assert.True(codes.SequenceEqual(content["examples"]!.AsObject().Select(example => example.Key)), $"{method} {path}: {string.Join(", ", codes)}");
+                Assert.True(
+                    codes.SequenceEqual(content["examples"]!.AsObject().Select(example => example.Key)),
+                    $"{method} {path}: {string.Join(", ", codes)}"
+                );
                 problems += codes.Length;
             }
         }
@@ -223,8 +258,15 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
                     if (outside is not null)
                     {
                         bounds++;
-                        Answer answer = await fixture.Caller.SendAsync(new HttpMethod(method), Instantiate(path, operation), $$"""{"leaseId":"x","{{member}}":{{outside}}}""");
-                        Assert.Contains(member, answer.ExpectProblem(400, "invalid-request").Json["errors"]!.AsObject().Select(error => error.Key));
+                        Answer answer = await fixture.Caller.SendAsync(
+                            new HttpMethod(method),
+                            Instantiate(path, operation),
+                            $$"""{"leaseId":"x","{{member}}":{{outside}}}"""
+                        );
+                        Assert.Contains(
+                            member,
+                            answer.ExpectProblem(400, "invalid-request").Json["errors"]!.AsObject().Select(error => error.Key)
+                        );
                     }
                 }
             }
@@ -236,10 +278,15 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
     [Fact]
     public async Task Executing_the_acquire_example_gives_a_lock_for_which_the_token_rises()
     {
-        (string _, string path, JsonObject operation) = (await OperationsAsync()).Single(operation => operation.Path == "/v1/locks/{name}/acquire");
+        (string _, string path, JsonObject operation) = (await OperationsAsync()).Single(operation =>
+            operation.Path == "/v1/locks/{name}/acquire"
+        );
         string name = Instantiate(path, operation).Replace("/report/", $"/{Guid.NewGuid():n}/", StringComparison.Ordinal);
 
-        Answer answer = await fixture.Caller.PostAsync(name, operation["requestBody"]!["content"]!["application/json"]!["example"]!.ToJsonString());
+        Answer answer = await fixture.Caller.PostAsync(
+            name,
+            operation["requestBody"]!["content"]!["application/json"]!["example"]!.ToJsonString()
+        );
 
         Assert.NotEmpty(answer.Expect(200).Text("leaseId"));
     }
@@ -264,8 +311,11 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
         Assert.StartsWith("3.1.", (string)(await DocumentAsync())["openapi"]!, StringComparison.Ordinal);
 
     private static string Instantiate(string path, JsonObject operation) =>
-        (operation["parameters"] as JsonArray ?? []).Where(parameter => (string)parameter!["in"]! == "path").Aggregate(
-            path, (filled, parameter) => filled.Replace($"{{{parameter!["name"]}}}", (string)parameter["example"]!, StringComparison.Ordinal));
+        (operation["parameters"] as JsonArray ?? [])
+            .Where(parameter => (string)parameter!["in"]! == "path")
+            .Aggregate(path, (filled, parameter) =>
+                filled.Replace($"{{{parameter!["name"]}}}", (string)parameter["example"]!, StringComparison.Ordinal)
+            );
 
     private static JsonObject? SchemaOfBody(JsonObject document, JsonObject operation) =>
         operation["requestBody"]?["content"]!["application/json"]!["schema"] is { } schema ? Follow(document, schema) : null;
@@ -276,17 +326,29 @@ public sealed class ContractDocumentTests(ServiceFixture fixture)
 
     /// <summary>What a reference stands for, or the node itself.</summary>
     private static JsonObject Follow(JsonObject document, JsonNode node) =>
-        (node["$ref"] is { } reference ? ((string)reference!).Split('/')[1..].Aggregate((JsonNode)document, (found, name) => found[name]!) : node).AsObject();
+        (
+            node["$ref"] is { } reference
+                ? ((string)reference!).Split('/')[1..].Aggregate((JsonNode)document, (found, name) => found[name]!)
+                : node
+        ).AsObject();
 
     private async Task<IReadOnlyList<(string Method, string Path, JsonObject Operation)>> OperationsAsync()
     {
         JsonObject document = await DocumentAsync();
         var operations = new List<(string, string, JsonObject)>();
-        foreach ((string path, string method, JsonObject operation) in document["paths"]!.AsObject().SelectMany(
-            path => path.Value!.AsObject().Select(operation => (path.Key, operation.Key.ToUpperInvariant(), operation.Value!.AsObject()))))
+        foreach (
+            (string path, string method, JsonObject operation) in document["paths"]!
+                .AsObject()
+                .SelectMany(path =>
+                    path.Value!.AsObject().Select(operation => (path.Key, operation.Key.ToUpperInvariant(), operation.Value!.AsObject()))
+                )
+        )
         {
-            operation["responses"] = new JsonObject(operation["responses"]!.AsObject().Select(
-                response => KeyValuePair.Create<string, JsonNode?>(response.Key, Follow(document, response.Value!).DeepClone())));
+            operation["responses"] = new JsonObject(
+                operation["responses"]!
+                    .AsObject()
+                    .Select(response => KeyValuePair.Create<string, JsonNode?>(response.Key, Follow(document, response.Value!).DeepClone()))
+            );
             operations.Add((method, path, operation));
         }
 

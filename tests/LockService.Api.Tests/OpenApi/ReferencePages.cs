@@ -11,7 +11,16 @@ internal sealed partial class ReferencePages(JsonObject document)
     private const string Notice = "<!-- Made from openapi.yaml by ContractDocumentTests. -->\n";
 
     /// <summary>Problems that any request can have; only the first page names them.</summary>
-    private static readonly string[] s_general = ["unauthenticated", "forbidden", "forbidden-host", "forbidden-origin", "internal-error", "store-unavailable", "draining"];
+    private static readonly string[] s_general =
+    [
+        "unauthenticated",
+        "forbidden",
+        "forbidden-host",
+        "forbidden-origin",
+        "internal-error",
+        "store-unavailable",
+        "draining",
+    ];
 
     private static readonly JsonSerializerOptions s_indented = new() { WriteIndented = true };
 
@@ -33,8 +42,12 @@ internal sealed partial class ReferencePages(JsonObject document)
     internal IReadOnlyDictionary<string, string> Write()
     {
         StringBuilder index = NewPage("README.md", "HTTP reference")
-            .Append("Every operation with its members, defaults, ranges and problems. The service has the same as [OpenAPI](../../openapi.yaml) at `/openapi.yaml`, and to try out at `/swagger`.\n\n")
-            .Append("- Durations are integers in milliseconds, times are RFC 3339 in UTC.\n- `null` is as good as left out. Members that are not listed are refused.\n")
+            .Append(
+                "Every operation with its members, defaults, ranges and problems. The service has the same as [OpenAPI](../../openapi.yaml) at `/openapi.yaml`, and to try out at `/swagger`.\n\n"
+            )
+            .Append(
+                "- Durations are integers in milliseconds, times are RFC 3339 in UTC.\n- `null` is as good as left out. Members that are not listed are refused.\n"
+            )
             .Append($"- Any request can also have the problems {string.Join(", ", s_general.Select(Link))}.\n");
         foreach (JsonObject tag in document["tags"]!.AsArray().Select(tag => tag!.AsObject()))
         {
@@ -70,7 +83,18 @@ internal sealed partial class ReferencePages(JsonObject document)
         JsonObject[] parameters = [.. (operation["parameters"] as JsonArray ?? []).Select(parameter => Follow(parameter!))];
         if (parameters.Length > 0)
         {
-            AddInputs(page, "Parameter", parameters.Select(parameter => ($"`{parameter["name"]}` ({parameter["in"]})", parameter["schema"]!.AsObject(), $"{parameter["description"]}", parameter["required"] is not null)));
+            AddInputs(
+                page,
+                "Parameter",
+                parameters.Select(parameter =>
+                    (
+                        $"`{parameter["name"]}` ({parameter["in"]})",
+                        parameter["schema"]!.AsObject(),
+                        $"{parameter["description"]}",
+                        parameter["required"] is not null
+                    )
+                )
+            );
         }
 
         if (operation["requestBody"]?["content"]?["application/json"] is JsonObject body)
@@ -78,7 +102,14 @@ internal sealed partial class ReferencePages(JsonObject document)
             JsonObject schema = Follow(body["schema"]!);
             if (Members(schema).Any())
             {
-                AddInputs(page, "Member of the request", Members(schema).Select(member => ($"`{member.Key}`", member.Value!.AsObject(), Meaning(member.Value), IsRequired(schema, member.Key))));
+                AddInputs(
+                    page,
+                    "Member of the request",
+                    Members(schema)
+                        .Select(member =>
+                            ($"`{member.Key}`", member.Value!.AsObject(), Meaning(member.Value), IsRequired(schema, member.Key))
+                        )
+                );
             }
 
             page.Append($"\n```json\n{body["example"]!.ToJsonString(s_indented)}\n```\n");
@@ -87,13 +118,20 @@ internal sealed partial class ReferencePages(JsonObject document)
         AddAnswers(page, operation["responses"]!.AsObject());
     }
 
-    private void AddInputs(StringBuilder page, string title, IEnumerable<(string Name, JsonObject Schema, string Meaning, bool IsRequired)> inputs)
+    private void AddInputs(
+        StringBuilder page,
+        string title,
+        IEnumerable<(string Name, JsonObject Schema, string Meaning, bool IsRequired)> inputs
+    )
     {
         page.Append($"\n| {title} | Type | Default | |\n|---|---|---|---|\n");
         foreach ((string name, JsonObject schema, string meaning, bool isRequired) in inputs)
         {
             Match written = Default().Match(meaning);
-            string value = isRequired ? "required" : schema["default"] is { } number ? $"{number}" : written.Groups[1].Value;
+            string value =
+                isRequired ? "required"
+                : schema["default"] is { } number ? $"{number}"
+                : written.Groups[1].Value;
             page.Append($"| {name} | {TypeOf(schema)}{Range(schema)} | {value} | {Cell(Default().Replace(meaning, ""))} |\n");
         }
     }
@@ -109,11 +147,20 @@ internal sealed partial class ReferencePages(JsonObject document)
             }
             else
             {
-                page.Append($"\nAnswer: `{status}`{(answer["content"]?.AsObject().First().Key is { } type ? $" with `{type}`" : " without a body")}\n");
+                page.Append(
+                    $"\nAnswer: `{status}`{(answer["content"]?.AsObject().First().Key is { } type ? $" with `{type}`" : " without a body")}\n"
+                );
             }
         }
 
-        string[] problems = [.. answers.Where(answer => answer.Key[0] is '4' or '5').SelectMany(answer => Codes(answer.Value!, [])).Distinct().Except(s_general)];
+        string[] problems =
+        [
+            .. answers
+                .Where(answer => answer.Key[0] is '4' or '5')
+                .SelectMany(answer => Codes(answer.Value!, []))
+                .Distinct()
+                .Except(s_general),
+        ];
         if (problems.Length > 0)
         {
             page.Append($"\nProblems: {string.Join(", ", problems.Select(Link))}\n");
@@ -129,7 +176,9 @@ internal sealed partial class ReferencePages(JsonObject document)
 
         foreach ((string name, JsonNode? member) in Members(schema))
         {
-            page.Append($"| `{name}` | {TypeOf(member!)}{(IsRequired(schema, name) ? "" : ", not always there")} | {Cell(Meaning(member!))} |\n");
+            page.Append(
+                $"| `{name}` | {TypeOf(member!)}{(IsRequired(schema, name) ? "" : ", not always there")} | {Cell(Meaning(member!))} |\n"
+            );
         }
     }
 
@@ -150,7 +199,14 @@ internal sealed partial class ReferencePages(JsonObject document)
                 page.Append($"\n### {name}\n{schema["description"]}\n");
                 if (schema["additionalProperties"] is not null)
                 {
-                    AddInputs(page, "Member", Members(schema).Select(member => ($"`{member.Key}`", member.Value!.AsObject(), Meaning(member.Value), IsRequired(schema, member.Key))));
+                    AddInputs(
+                        page,
+                        "Member",
+                        Members(schema)
+                            .Select(member =>
+                                ($"`{member.Key}`", member.Value!.AsObject(), Meaning(member.Value), IsRequired(schema, member.Key))
+                            )
+                    );
                 }
                 else
                 {
@@ -179,7 +235,9 @@ internal sealed partial class ReferencePages(JsonObject document)
             return $"[{name}](#{Slug(name)})";
         }
 
-        string type = schema["type"] is JsonArray types ? string.Join(" or ", types.Select(one => (string)one!).Where(one => one != "null")) : (string?)schema["type"] ?? "any JSON";
+        string type = schema["type"] is JsonArray types
+            ? string.Join(" or ", types.Select(one => (string)one!).Where(one => one != "null"))
+            : (string?)schema["type"] ?? "any JSON";
         return type switch
         {
             "array" => $"list of {TypeOf(schema["items"]!)}",
@@ -189,15 +247,18 @@ internal sealed partial class ReferencePages(JsonObject document)
     }
 
     private static string Range(JsonObject schema) =>
-        Bounds(schema, "minimum", "maximum", "") + Bounds(schema, "minLength", "maxLength", " characters") + Bounds(schema, "minItems", "maxItems", " items");
+        Bounds(schema, "minimum", "maximum", "")
+        + Bounds(schema, "minLength", "maxLength", " characters")
+        + Bounds(schema, "minItems", "maxItems", " items");
 
-    private static string Bounds(JsonObject schema, string least, string most, string unit) => (schema[least], schema[most]) switch
-    {
-        (null, null) => "",
-        (null, { } max) => $", at most {max}{unit}",
-        ({ } min, null) => $", at least {min}{unit}",
-        var (min, max) => $", {min} to {max}{unit}",
-    };
+    private static string Bounds(JsonObject schema, string least, string most, string unit) =>
+        (schema[least], schema[most]) switch
+        {
+            (null, null) => "",
+            (null, { } max) => $", at most {max}{unit}",
+            ({ } min, null) => $", at least {min}{unit}",
+            var (min, max) => $", {min} to {max}{unit}",
+        };
 
     /// <summary>The codes of problems that an answer can have, wherever it says so.</summary>
     private IEnumerable<string> Codes(JsonNode node, HashSet<string> followed)
@@ -207,13 +268,15 @@ internal sealed partial class ReferencePages(JsonObject document)
             return followed.Add((string)reference!) ? Codes(Follow(known), followed) : [];
         }
 
-        IEnumerable<string> own = node is not JsonObject some ? [] : some["code"] switch
-        {
-            JsonValue value => [(string)value!],
-            JsonObject schema when schema["const"] is { } constant => [(string)constant!],
-            JsonObject schema when schema["enum"] is JsonArray values => values.Select(value => (string)value!),
-            _ => [],
-        };
+        IEnumerable<string> own = node is not JsonObject some
+            ? []
+            : some["code"] switch
+            {
+                JsonValue value => [(string)value!],
+                JsonObject schema when schema["const"] is { } constant => [(string)constant!],
+                JsonObject schema when schema["enum"] is JsonArray values => values.Select(value => (string)value!),
+                _ => [],
+            };
         IEnumerable<JsonNode?> parts = node is JsonObject members ? members.Select(member => member.Value) : node as JsonArray ?? [];
         return own.Concat(parts.OfType<JsonNode>().SelectMany(part => Codes(part, followed)));
     }
@@ -222,14 +285,19 @@ internal sealed partial class ReferencePages(JsonObject document)
     private IEnumerable<KeyValuePair<string, JsonNode?>> Members(JsonObject schema) =>
         schema["allOf"] is JsonArray parts ? parts.SelectMany(part => Members(Follow(part!))) : schema["properties"]?.AsObject() ?? [];
 
-    private static bool IsRequired(JsonObject schema, string member) => schema["required"] is JsonArray names && names.Any(name => (string)name! == member);
+    private static bool IsRequired(JsonObject schema, string member) =>
+        schema["required"] is JsonArray names && names.Any(name => (string)name! == member);
 
     private static string Link(string code) => $"[`{code}`](../troubleshooting.md#{code})";
 
     private static string Meaning(JsonNode schema) => (string?)schema["description"] ?? "";
 
     private JsonObject Follow(JsonNode node) =>
-        (node["$ref"] is { } reference ? ((string)reference!).Split('/')[1..].Aggregate((JsonNode)document, (found, name) => found[name]!) : node).AsObject();
+        (
+            node["$ref"] is { } reference
+                ? ((string)reference!).Split('/')[1..].Aggregate((JsonNode)document, (found, name) => found[name]!)
+                : node
+        ).AsObject();
 
     private static string Cell(string text) => text.Replace("|", "\\|", StringComparison.Ordinal).Trim();
 

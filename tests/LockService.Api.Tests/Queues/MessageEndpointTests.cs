@@ -19,13 +19,21 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
         Answer found = (await fixture.Caller.GetAsync($"{_queue}/messages/{id}")).Expect(200);
 
         Assert.Equal(
-            ["messageId", "state", "body", "priority", "deliveryCount", "enqueuedAt", "deliveries", "groupId", "availableAt"], found.Json.Select(member => member.Key));
+            ["messageId", "state", "body", "priority", "deliveryCount", "enqueuedAt", "deliveries", "groupId", "availableAt"],
+            found.Json.Select(member => member.Key)
+        );
         Assert.Equal((id, "delayed", "order 7"), (found.Text("messageId"), found.Text("state"), found.Text("groupId")));
         JsonNode delivery = Assert.Single(found.Json["deliveries"]!.AsArray())!;
         Assert.Equal(["at", "ended", "owner", "reason"], delivery.AsObject().Select(member => member.Key));
-        Assert.Equal(("nacked", "mailer-2", "no such address\n  at Mailer"), ((string)delivery["ended"]!, (string)delivery["owner"]!, (string)delivery["reason"]!));
+        Assert.Equal(
+            ("nacked", "mailer-2", "no such address\n  at Mailer"),
+            ((string)delivery["ended"]!, (string)delivery["owner"]!, (string)delivery["reason"]!)
+        );
         // The list shows the same.
-        Assert.Equal(found.Json["deliveries"]!.ToJsonString(), (await fixture.Caller.GetAsync($"{_queue}/messages?state=delayed")).Json["items"]![0]!["deliveries"]!.ToJsonString());
+        Assert.Equal(
+            found.Json["deliveries"]!.ToJsonString(),
+            (await fixture.Caller.GetAsync($"{_queue}/messages?state=delayed")).Json["items"]![0]!["deliveries"]!.ToJsonString()
+        );
     }
 
     [Fact]
@@ -42,7 +50,10 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
         (await RemoveAsync(next)).ExpectProblem(409, "message-leased");
         (await RemoveAsync(next, "?force=true&reason=it+hangs")).Expect(204);
 
-        Assert.Equal($$"""{"acked":0,"lost":["{{lease}}","x"]}""", (await PostAsync("ack", $$"""{"leaseIds":["{{lease}}","x"]}""")).Expect(200).Body);
+        Assert.Equal(
+            $$"""{"acked":0,"lost":["{{lease}}","x"]}""",
+            (await PostAsync("ack", $$"""{"leaseIds":["{{lease}}","x"]}""")).Expect(200).Body
+        );
         (await RemoveAsync(next)).ExpectProblem(404, "message-not-found");
         (await fixture.Caller.GetAsync($"{_queue}/messages/{next}")).ExpectProblem(404, "message-not-found");
         (await fixture.Caller.GetAsync($"{_queue}-2/messages/{next}")).ExpectProblem(404, "message-not-found");
@@ -83,9 +94,15 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
             (await PostAsync("nack", $$"""{"leaseIds":["{{await DequeueAsync("{}")}}"]}""")).Expect(200);
         }
 
-        Assert.Equal("""{"redriven":1}""", (await PostAsync("redrive", $$"""{"messageIds":["{{ids[1]}}","{{ids[2]}}","x"]}""")).Expect(200).Body);
+        Assert.Equal(
+            """{"redriven":1}""",
+            (await PostAsync("redrive", $$"""{"messageIds":["{{ids[1]}}","{{ids[2]}}","x"]}""")).Expect(200).Body
+        );
 
-        Assert.Equal(ids[0], (string)(await fixture.Caller.GetAsync($"{_queue}/messages?state=dead")).Json["items"]!.AsArray().Single()!["messageId"]!);
+        Assert.Equal(
+            ids[0],
+            (string)(await fixture.Caller.GetAsync($"{_queue}/messages?state=dead")).Json["items"]!.AsArray().Single()!["messageId"]!
+        );
     }
 
     [Fact]
@@ -142,7 +159,9 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
     [InlineData("POST", "enqueue", """{"groupId":"a","messages":[{"body":1}]}""", "groupId")]
     public async Task What_makes_no_sense_is_refused(string method, string path, string? json, string member)
     {
-        (await fixture.Caller.SendAsync(new HttpMethod(method), path.Length == 0 ? _queue : $"{_queue}/{path}", json)).ExpectProblem(400, "invalid-request").ExpectErrors(member);
+        (await fixture.Caller.SendAsync(new HttpMethod(method), path.Length == 0 ? _queue : $"{_queue}/{path}", json))
+            .ExpectProblem(400, "invalid-request")
+            .ExpectErrors(member);
         (await fixture.Caller.GetAsync(_queue)).ExpectProblem(404, "not-found");
     }
 
@@ -152,7 +171,9 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
         await EnqueueAsync("""{"body":1}""");
         string lease = await DequeueAsync("{}");
 
-        (await PostAsync("nack", $$"""{"leaseIds":["{{lease}}"],"reason":"{{new string('x', 1_001)}}"}""")).ExpectProblem(400, "invalid-request").ExpectErrors("reason");
+        (await PostAsync("nack", $$"""{"leaseIds":["{{lease}}"],"reason":"{{new string('x', 1_001)}}"}"""))
+            .ExpectProblem(400, "invalid-request")
+            .ExpectErrors("reason");
         (await PostAsync("nack", $$"""{"leaseIds":["{{lease}}"],"reason":"{{new string('x', 1_000)}}"}""")).Expect(200);
     }
 
@@ -166,5 +187,6 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
     private async Task<string> EnqueueAsync(string json) => (await PostAsync("enqueue", json)).Expect(201).Text("messageId");
 
     /// <summary>The lease of the one message that is ready.</summary>
-    private async Task<string> DequeueAsync(string json) => (string)Assert.Single((await PostAsync("dequeue", json)).Expect(200).Json["messages"]!.AsArray())!["leaseId"]!;
+    private async Task<string> DequeueAsync(string json) =>
+        (string)Assert.Single((await PostAsync("dequeue", json)).Expect(200).Json["messages"]!.AsArray())!["leaseId"]!;
 }

@@ -60,13 +60,22 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     {
         string item = member == "messages" ? """{"body":1}""" : "\"x\"";
 
-        await RefusedAsync(await fixture.Caller.PostAsync($"{_queue}/{command}", $$"""{"{{member}}":[{{string.Join(',', Enumerable.Repeat(item, count))}}]}"""), member);
+        await RefusedAsync(
+            await fixture.Caller.PostAsync(
+                $"{_queue}/{command}",
+                $$"""{"{{member}}":[{{string.Join(',', Enumerable.Repeat(item, count))}}]}"""
+            ),
+            member
+        );
     }
 
     [Fact]
     public async Task One_hundred_messages_are_taken_and_acknowledged_at_once()
     {
-        string messages = string.Join(',', Enumerable.Range(0, 100).Select(i => string.Create(CultureInfo.InvariantCulture, $$"""{"body":{{i}}}""")));
+        string messages = string.Join(
+            ',',
+            Enumerable.Range(0, 100).Select(i => string.Create(CultureInfo.InvariantCulture, $$"""{"body":{{i}}}"""))
+        );
         (await fixture.Caller.PostAsync($"{_queue}/enqueue", $$"""{"messages":[{{messages}}]}""")).Expect(201);
         var leases = new List<string>();
         while (leases.Count < 100)
@@ -76,7 +85,10 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
         }
 
         string ids = string.Join(',', leases.Select(lease => $"\"{lease}\""));
-        Assert.Equal("""{"acked":100,"lost":[]}""", (await fixture.Caller.PostAsync($"{_queue}/ack", $$"""{"leaseIds":[{{ids}}]}""")).Expect(200).Body);
+        Assert.Equal(
+            """{"acked":100,"lost":[]}""",
+            (await fixture.Caller.PostAsync($"{_queue}/ack", $$"""{"leaseIds":[{{ids}}]}""")).Expect(200).Body
+        );
     }
 
     [Fact]
@@ -94,7 +106,10 @@ public sealed class QueueBadInputTests(ServiceFixture fixture)
     {
         (await fixture.Caller.PostAsync($"{_queue}/enqueue", $$"""{"body":1,"deduplicationKey":"{{new string('k', 128)}}"}""")).Expect(201);
 
-        Answer answer = await fixture.Caller.PostAsync($"{_queue}-2/enqueue", $$"""{"body":1,"deduplicationKey":"{{new string('k', 129)}}"}""");
+        Answer answer = await fixture.Caller.PostAsync(
+            $"{_queue}-2/enqueue",
+            $$"""{"body":1,"deduplicationKey":"{{new string('k', 129)}}"}"""
+        );
 
         answer.ExpectProblem(400, "invalid-request").ExpectErrors("deduplicationKey");
         (await fixture.Caller.GetAsync($"{_queue}-2")).ExpectProblem(404, "not-found");

@@ -26,7 +26,10 @@ public class QueueEndpointTests(ServiceFixture fixture)
 
         Assert.Equal(["messageIds"], answer.Expect(201).Json.Select(member => member.Key));
         IReadOnlyList<JsonNode> messages = await DequeueAsync("""{"max":10}""");
-        Assert.Equal(answer.Json["messageIds"]!.AsArray().Select(id => (string)id!), messages.Select(message => (string)message["messageId"]!));
+        Assert.Equal(
+            answer.Json["messageIds"]!.AsArray().Select(id => (string)id!),
+            messages.Select(message => (string)message["messageId"]!)
+        );
         Assert.Equal([1, 2, 3], messages.Select(message => (int)message["body"]!));
     }
 
@@ -70,7 +73,9 @@ public class QueueEndpointTests(ServiceFixture fixture)
         JsonNode message = Assert.Single(await DequeueAsync("""{"leaseMs":45000}"""));
 
         Assert.Equal(
-            ["messageId", "leaseId", "body", "priority", "deliveryCount", "enqueuedAt", "leaseMs"], message.AsObject().Select(member => member.Key));
+            ["messageId", "leaseId", "body", "priority", "deliveryCount", "enqueuedAt", "leaseMs"],
+            message.AsObject().Select(member => member.Key)
+        );
         Assert.Equal(0, (int)message["priority"]!);
         Assert.Equal(1, (int)message["deliveryCount"]!);
         Assert.Equal(45_000, (int)message["leaseMs"]!);

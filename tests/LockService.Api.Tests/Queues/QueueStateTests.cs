@@ -13,7 +13,12 @@ public sealed class QueueStateTests(ServiceFixture fixture)
     [Fact]
     public async Task Higher_priorities_leave_first_and_within_one_the_order_is_kept()
     {
-        (await PostAsync("enqueue", """{"messages":[{"body":1},{"body":2,"priority":9},{"body":3,"priority":5},{"body":4,"priority":9},{"body":5}]}""")).Expect(201);
+        (
+            await PostAsync(
+                "enqueue",
+                """{"messages":[{"body":1},{"body":2,"priority":9},{"body":3,"priority":5},{"body":4,"priority":9},{"body":5}]}"""
+            )
+        ).Expect(201);
 
         Assert.Equal([2, 4, 3, 1, 5], (await DequeueAsync("""{"max":10}""")).Select(Body));
     }
@@ -55,14 +60,18 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         string first = (await PostAsync("enqueue", """{"body":1,"deduplicationKey":"a"}""")).Expect(201).Text("messageId");
 
         Assert.Equal(first, (await PostAsync("enqueue", """{"body":2,"deduplicationKey":"a"}""")).Expect(201).Text("messageId"));
-        Answer batch = await PostAsync("enqueue", """{"messages":[{"body":3,"deduplicationKey":"a"},{"body":4,"deduplicationKey":"b"},{"body":5,"deduplicationKey":"b"}]}""");
+        Answer batch = await PostAsync(
+            "enqueue",
+            """{"messages":[{"body":3,"deduplicationKey":"a"},{"body":4,"deduplicationKey":"b"},{"body":5,"deduplicationKey":"b"}]}"""
+        );
 
         string[] ids = [.. batch.Expect(201).Json["messageIds"]!.AsArray().Select(id => (string)id!)];
         Assert.Equal(first, ids[0]);
         Assert.Equal(ids[1], ids[2]);
         Assert.Equal([1, 4], Items(await PeekAsync("ready")).Select(Body));
         await Eventually.TrueAsync("the window is over", async () =>
-            (await PostAsync("enqueue", """{"body":6,"deduplicationKey":"a"}""")).Expect(201).Text("messageId") != first);
+            (await PostAsync("enqueue", """{"body":6,"deduplicationKey":"a"}""")).Expect(201).Text("messageId") != first
+        );
     }
 
     [Fact]
@@ -72,7 +81,10 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         IReadOnlyList<JsonNode> leased = await DequeueAsync("""{"max":2}""");
 
         Assert.Equal("""{"nacked":1,"lost":[]}""", (await PostAsync("nack", Leases(leased[0]))).Expect(200).Body);
-        Assert.Equal("""{"nacked":1,"lost":["x"]}""", (await PostAsync("nack", $$"""{"leaseIds":["{{leased[1]["leaseId"]}}","x"],"delayMs":60000}""")).Expect(200).Body);
+        Assert.Equal(
+            """{"nacked":1,"lost":["x"]}""",
+            (await PostAsync("nack", $$"""{"leaseIds":["{{leased[1]["leaseId"]}}","x"],"delayMs":60000}""")).Expect(200).Body
+        );
 
         await StateIsAsync(ready: 1, delayed: 1);
         JsonNode again = Assert.Single(await DequeueAsync("""{"max":2}"""));
@@ -90,7 +102,8 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         await Eventually.TrueAsync("a lease is extended before its end", async () =>
         {
             message = Assert.Single(await DequeueAsync("""{"leaseMs":500,"waitMs":30000}"""));
-            return (await PostAsync("extend", $$"""{"leaseIds":["{{message["leaseId"]}}"],"leaseMs":60000}""")).Body == """{"extended":1,"lost":[]}""";
+            return (await PostAsync("extend", $$"""{"leaseIds":["{{message["leaseId"]}}"],"leaseMs":60000}""")).Body
+                == """{"extended":1,"lost":[]}""";
         });
 
         Assert.Empty(await DequeueAsync("""{"waitMs":1500}"""));
@@ -152,12 +165,16 @@ public sealed class QueueStateTests(ServiceFixture fixture)
             """{"maxLength":5,"maxDeliveries":3,"backoffMs":10,"maxBackoffMs":20,"onDeadLetter":"stop","deduplicate":"until-acked","deduplicationWindowMs":60000}""";
         Answer set = await PutAsync(all);
 
-        Assert.Equal(["name", "ready", "delayed", "leased", "deadLettered", "oldestAgeMs", "paused", "settings"], set.Expect(200).Json.Select(member => member.Key));
+        Assert.Equal(
+            ["name", "ready", "delayed", "leased", "deadLettered", "oldestAgeMs", "paused", "settings"],
+            set.Expect(200).Json.Select(member => member.Key)
+        );
         Assert.Equal(all, set.Json["settings"]!.ToJsonString());
         Assert.Null(set.Json["oldestAgeMs"]);
         Assert.Equal(
             """{"maxLength":100000,"maxDeliveries":16,"backoffMs":0,"maxBackoffMs":300000,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":300000}""",
-            (await PutAsync("{}")).Expect(200).Json["settings"]!.ToJsonString());
+            (await PutAsync("{}")).Expect(200).Json["settings"]!.ToJsonString()
+        );
     }
 
     [Fact]
@@ -218,7 +235,10 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         Assert.Equal([4], Items(second).Select(Body));
         Assert.Null(second.Json["next"]);
         JsonNode leased = Assert.Single(Items(await PeekAsync("leased")));
-        Assert.Equal(["messageId", "state", "body", "priority", "deliveryCount", "enqueuedAt", "deliveries"], leased.AsObject().Select(member => member.Key));
+        Assert.Equal(
+            ["messageId", "state", "body", "priority", "deliveryCount", "enqueuedAt", "deliveries"],
+            leased.AsObject().Select(member => member.Key)
+        );
         Assert.Equal((3, 1), (Body(leased), (int)leased["deliveryCount"]!));
         Assert.InRange((await fixture.Caller.GetAsync(_queue)).Number("oldestAgeMs"), 0, 60_000);
     }
@@ -272,9 +292,10 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         Assert.Equal("true", answers[1].Headers["Idempotency-Replayed"]);
         Assert.Equal(answers[0].Body, answers[1].Body);
 
-        Task<Answer> CallAsync() => what.Length == 0
-            ? fixture.Caller.SendAsync(HttpMethod.Delete, _queue, null, ("Idempotency-Key", "k"))
-            : fixture.Caller.PostAsync($"{_queue}/{what}", what == "redrive" ? null : Leases(leased), ("Idempotency-Key", "k"));
+        Task<Answer> CallAsync() =>
+            what.Length == 0
+                ? fixture.Caller.SendAsync(HttpMethod.Delete, _queue, null, ("Idempotency-Key", "k"))
+                : fixture.Caller.PostAsync($"{_queue}/{what}", what == "redrive" ? null : Leases(leased), ("Idempotency-Key", "k"));
     }
 
     [Fact]
@@ -306,12 +327,12 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         return [.. answer.Expect(200).Json["messages"]!.AsArray().Select(message => message!)];
     }
 
-    private Task StateIsAsync(long ready = 0, long delayed = 0, long leased = 0, long dead = 0) => Eventually.TrueAsync(
-        $"{ready} are ready, {delayed} delayed, {leased} leased, {dead} dead",
-        async () =>
+    private Task StateIsAsync(long ready = 0, long delayed = 0, long leased = 0, long dead = 0) =>
+        Eventually.TrueAsync($"{ready} are ready, {delayed} delayed, {leased} leased, {dead} dead", async () =>
         {
             Answer state = (await fixture.Caller.GetAsync(_queue)).Expect(200);
-            return (ready, delayed, leased, dead) == (state.Number("ready"), state.Number("delayed"), state.Number("leased"), state.Number("deadLettered"));
+            return (ready, delayed, leased, dead)
+                == (state.Number("ready"), state.Number("delayed"), state.Number("leased"), state.Number("deadLettered"));
         });
 
     private static IReadOnlyList<JsonNode> Items(Answer page) => [.. page.Expect(200).Json["items"]!.AsArray().Select(item => item!)];

@@ -96,7 +96,9 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
             }
         }
 
-        Assert.All(passed.Zip(passed.Skip(Limit)), pair => Assert.True(pair.Second.Answered - pair.First.Sent >= TimeSpan.FromMilliseconds(WindowMs), $"{pair}"));
+        Assert.All(passed.Zip(passed.Skip(Limit)), pair =>
+            Assert.True(pair.Second.Answered - pair.First.Sent >= TimeSpan.FromMilliseconds(WindowMs), $"{pair}")
+        );
         Assert.True(passed.Count > Limit, "The limit was never there again.");
     }
 
@@ -114,11 +116,20 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     {
         (await TakeAsync("""{"cost":10,"limit":10,"windowMs":300000}""")).Expect(200);
         Task<Answer> waiting = TakeAsync("""{"cost":2,"limit":10,"windowMs":300000,"waitMs":600000}""");
-        await Eventually.TrueAsync("it waits", async () => (await TakeAsync("""{"cost":10,"limit":10,"windowMs":300000}""")).Number("retryAfterMs") > 300_000);
+        await Eventually.TrueAsync("it waits", async () =>
+            (await TakeAsync("""{"cost":10,"limit":10,"windowMs":300000}""")).Number("retryAfterMs") > 300_000
+        );
 
         for (int i = 0; i < 2; i++)
         {
-            (await fixture.Caller.SendAsync(HttpMethod.Post, $"/v1/rate-limits/{_name}/give-back", """{"cost":3}""", ("Idempotency-Key", _name))).Expect(204);
+            (
+                await fixture.Caller.SendAsync(
+                    HttpMethod.Post,
+                    $"/v1/rate-limits/{_name}/give-back",
+                    """{"cost":3}""",
+                    ("Idempotency-Key", _name)
+                )
+            ).Expect(204);
         }
 
         (await waiting).Expect(200);
@@ -139,7 +150,9 @@ public sealed class RateLimitEndpointTests(ServiceFixture fixture)
     {
         (await TakeAsync("""{"cost":10,"limit":10,"windowMs":300000}""")).Expect(200);
         Task<Answer> waiting = TakeAsync("""{"cost":10,"limit":10,"windowMs":300000,"waitMs":600000}""");
-        await Eventually.TrueAsync("it waits", async () => (await TakeAsync("""{"limit":10,"windowMs":300000}""")).Number("retryAfterMs") > 300_000);
+        await Eventually.TrueAsync("it waits", async () =>
+            (await TakeAsync("""{"limit":10,"windowMs":300000}""")).Number("retryAfterMs") > 300_000
+        );
 
         (await fixture.Caller.SendAsync(HttpMethod.Delete, $"/v1/rate-limits/{_name}?reason=known", null)).Expect(204);
 

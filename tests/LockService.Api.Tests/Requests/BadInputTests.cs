@@ -180,14 +180,22 @@ public sealed class BadInputTests(ServiceFixture fixture)
         string queue = $"/v1/queues/surrogates-{Guid.NewGuid():n}";
         (await fixture.Caller.PostAsync($"{queue}/enqueue", $$"""{"body":{{body}}}""")).Expect(201);
 
-        Assert.Contains($"\"body\":{body}", (await fixture.Caller.PostAsync($"{queue}/dequeue", """{"leaseMs":3600000}""")).Body, StringComparison.Ordinal);
+        Assert.Contains(
+            $"\"body\":{body}",
+            (await fixture.Caller.PostAsync($"{queue}/dequeue", """{"leaseMs":3600000}""")).Body,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task Everything_wrong_with_a_request_is_told_at_once()
     {
-        Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync(
-            "/v1/locks/a%20b/acquire", """{"ttlMs":3,"waitMs":1e400,"tll":3,"mode":"x","metadata":{"a":null},"owner":""}"""));
+        Answer answer = await RefusedAsync(() =>
+            fixture.Caller.PostAsync(
+                "/v1/locks/a%20b/acquire",
+                """{"ttlMs":3,"waitMs":1e400,"tll":3,"mode":"x","metadata":{"a":null},"owner":""}"""
+            )
+        );
 
         answer.ExpectErrors("name", "ttlMs", "waitMs", "tll", "mode", "metadata.a", "owner");
     }
@@ -228,7 +236,9 @@ public sealed class BadInputTests(ServiceFixture fixture)
     [Fact]
     public async Task A_lease_id_beyond_512_characters_is_refused()
     {
-        Answer answer = await RefusedAsync(() => fixture.Caller.PostAsync("/v1/locks/bad-input/release", $$"""{"leaseId":"{{new string('x', 513)}}"}"""));
+        Answer answer = await RefusedAsync(() =>
+            fixture.Caller.PostAsync("/v1/locks/bad-input/release", $$"""{"leaseId":"{{new string('x', 513)}}"}""")
+        );
 
         answer.ExpectErrors("leaseId");
     }
@@ -257,7 +267,11 @@ public sealed class BadInputTests(ServiceFixture fixture)
     {
         string message = $$"""{"body":"{{new string('x', 240 * 1024)}}"}""";
 
-        await RefusedAsync(() => fixture.Caller.PostAsync(Enqueue, $$"""{"messages":[{{message}},{{message}},{{message}},{{message}}]}"""), 413, "too-large");
+        await RefusedAsync(
+            () => fixture.Caller.PostAsync(Enqueue, $$"""{"messages":[{{message}},{{message}},{{message}},{{message}}]}"""),
+            413,
+            "too-large"
+        );
     }
 
     [Fact]
@@ -299,7 +313,9 @@ public sealed class BadInputTests(ServiceFixture fixture)
     public async Task A_key_given_twice_or_not_in_ASCII_is_refused(string headers)
     {
         string answer = await RawRequest.SendAsync(
-            fixture.Service.Address, $"POST {Increment} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{headers}\r\n");
+            fixture.Service.Address,
+            $"POST {Increment} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{headers}\r\n"
+        );
 
         Assert.StartsWith("HTTP/1.1 400 ", answer, StringComparison.Ordinal);
         Assert.Contains("Idempotency-Key", answer, StringComparison.Ordinal);
@@ -321,9 +337,13 @@ public sealed class BadInputTests(ServiceFixture fixture)
         string sent = body == "long" ? new string(' ', 2_000_000) : body;
         string[] lines = request.Split("\r\n", 2);
         string headers = lines.Length > 1 ? $"{lines[1]}\r\n" : "";
-        string refused = $"{lines[0]} HTTP/1.1\r\nHost: localhost\r\n{headers}Content-Type: {contentType}\r\nContent-Length: {sent.Length}\r\n\r\n{sent}";
+        string refused =
+            $"{lines[0]} HTTP/1.1\r\nHost: localhost\r\n{headers}Content-Type: {contentType}\r\nContent-Length: {sent.Length}\r\n\r\n{sent}";
 
-        string answers = await RawRequest.SendAsync(fixture.Service.Address, $"{refused}GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+        string answers = await RawRequest.SendAsync(
+            fixture.Service.Address,
+            $"{refused}GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
+        );
 
         Assert.StartsWith($"HTTP/1.1 {status} ", answers, StringComparison.Ordinal);
         Assert.Contains("HTTP/1.1 200 ", answers, StringComparison.Ordinal);

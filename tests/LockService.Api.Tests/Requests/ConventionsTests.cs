@@ -75,7 +75,10 @@ public sealed class ConventionsTests(ServiceFixture fixture)
     [Fact]
     public async Task Problems_carry_the_callers_trace()
     {
-        Answer answer = await fixture.Caller.GetAsync("/nowhere", ("traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"));
+        Answer answer = await fixture.Caller.GetAsync(
+            "/nowhere",
+            ("traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
+        );
 
         Assert.Equal("4bf92f3577b34da6a3ce929d0e0e4736", answer.ExpectProblem(404, "not-found").Text("traceId"));
     }
@@ -89,7 +92,11 @@ public sealed class ConventionsTests(ServiceFixture fixture)
     [InlineData("/v1/ratelimits/a/take", "/v1/rate-limits/{name}/take")]
     [InlineData("/v1/nothing/like/this", "/openapi.yaml")]
     public async Task Who_asks_for_a_route_that_is_none_is_told_of_the_nearest(string path, string told) =>
-        Assert.Contains(told, (await fixture.Caller.GetAsync(path)).ExpectProblem(404, "not-found").Text("detail"), StringComparison.Ordinal);
+        Assert.Contains(
+            told,
+            (await fixture.Caller.GetAsync(path)).ExpectProblem(404, "not-found").Text("detail"),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public async Task A_wrong_method_is_told_the_right_ones()
@@ -129,13 +136,19 @@ public sealed class ConventionsTests(ServiceFixture fixture)
     {
         (await fixture.Caller.PostAsync("/v1/locks/zookeeper/acquire")).Expect(200);
 
-        Assert.DoesNotContain(await fixture.Tree.ResourcesAsync(), path => path.StartsWith("/zookeeper/zookeeper", StringComparison.Ordinal) || path.StartsWith("/zookeeper/locks", StringComparison.Ordinal));
+        Assert.DoesNotContain(await fixture.Tree.ResourcesAsync(), path =>
+            path.StartsWith("/zookeeper/zookeeper", StringComparison.Ordinal)
+            || path.StartsWith("/zookeeper/locks", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public async Task Neither_secrets_nor_contents_are_logged()
     {
-        Answer granted = await fixture.Caller.PostAsync("/v1/locks/secret-test/acquire", """{"owner":"owner-not-logged","metadata":{"k":"metadata-not-logged"}}""");
+        Answer granted = await fixture.Caller.PostAsync(
+            "/v1/locks/secret-test/acquire",
+            """{"owner":"owner-not-logged","metadata":{"k":"metadata-not-logged"}}"""
+        );
         string lease = granted.Expect(200).Text("leaseId");
         await fixture.Caller.PostAsync("/v1/locks/secret-test/release", $$"""{"leaseId":"{{lease}}"}""");
         await fixture.Caller.PostAsync("/v1/locks/secret-test/release", $$"""{"leaseId":"{{lease}}"}""");
@@ -148,5 +161,7 @@ public sealed class ConventionsTests(ServiceFixture fixture)
 
     [Fact]
     public void Logs_are_one_JSON_object_a_line() =>
-        Assert.All(fixture.Service.LogTail().Split('\n'), line => Assert.Equal('{', System.Text.Json.Nodes.JsonNode.Parse(line)!.ToJsonString()[0]));
+        Assert.All(fixture.Service.LogTail().Split('\n'), line =>
+            Assert.Equal('{', System.Text.Json.Nodes.JsonNode.Parse(line)!.ToJsonString()[0])
+        );
 }

@@ -71,7 +71,10 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
         Answer again = await PostAsync(_counter, "a");
         Assert.Equal(3, again.Expect(200).Number("value"));
         Assert.False(again.Headers.ContainsKey("Idempotency-Replayed"));
-        Assert.False((await PostAsync(_counter, "a")).Expect(200).Headers.ContainsKey("Idempotency-Record"), "nobody must forget what was repeated");
+        Assert.False(
+            (await PostAsync(_counter, "a")).Expect(200).Headers.ContainsKey("Idempotency-Record"),
+            "nobody must forget what was repeated"
+        );
     }
 
     [Theory]
@@ -95,8 +98,16 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     [Fact]
     public async Task Messages_are_put_taken_and_removed_once()
     {
-        Answer[] enqueued = [await PostAsync($"{_queue}/enqueue", "e", """{"body":1}"""), await PostAsync($"{_queue}/enqueue", "e", """{"body":1}""")];
-        Answer[] dequeued = [await PostAsync($"{_queue}/dequeue", "d", """{"max":9}"""), await PostAsync($"{_queue}/dequeue", "d", """{"max":9}""")];
+        Answer[] enqueued =
+        [
+            await PostAsync($"{_queue}/enqueue", "e", """{"body":1}"""),
+            await PostAsync($"{_queue}/enqueue", "e", """{"body":1}"""),
+        ];
+        Answer[] dequeued =
+        [
+            await PostAsync($"{_queue}/dequeue", "d", """{"max":9}"""),
+            await PostAsync($"{_queue}/dequeue", "d", """{"max":9}"""),
+        ];
         string lease = (string)dequeued[0].Json["messages"]![0]!["leaseId"]!;
         string ack = $$"""{"leaseIds":["{{lease}}"]}""";
         Answer[] acked = [await PostAsync($"{_queue}/ack", "a", ack), await PostAsync($"{_queue}/ack", "a", ack)];
@@ -120,7 +131,8 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
         foreach (Answer[] answers in (Answer[][])[granted, renewed])
         {
             Assert.All((string[])["leaseId", "fencingToken", "ttlMs", "acquiredAt", "owner"], member =>
-                Assert.Equal(answers[0].Expect(200).Json[member]!.ToJsonString(), answers[1].Expect(200).Json[member]!.ToJsonString()));
+                Assert.Equal(answers[0].Expect(200).Json[member]!.ToJsonString(), answers[1].Expect(200).Json[member]!.ToJsonString())
+            );
             Assert.Equal("true", answers[1].Headers["Idempotency-Replayed"]);
         }
 
@@ -154,7 +166,11 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     public async Task A_counter_is_set_and_removed_once()
     {
         string path = $"/v1/counters/{Guid.NewGuid():n}";
-        Answer[] set = [await SendAsync(HttpMethod.Put, path, "s", """{"value":7}"""), await SendAsync(HttpMethod.Put, path, "s", """{"value":7}""")];
+        Answer[] set =
+        [
+            await SendAsync(HttpMethod.Put, path, "s", """{"value":7}"""),
+            await SendAsync(HttpMethod.Put, path, "s", """{"value":7}"""),
+        ];
         Answer[] removed = [await SendAsync(HttpMethod.Delete, path, "d", null), await SendAsync(HttpMethod.Delete, path, "d", null)];
 
         Assert.Equal(set[0].Expect(200).Body, set[1].Expect(200).Body);
@@ -165,7 +181,8 @@ public sealed class IdempotencyTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_key_on_a_read_is_ignored() => (await fixture.Caller.GetAsync("/v1/locks/free", ("Idempotency-Key", ""))).Expect(200);
+    public async Task A_key_on_a_read_is_ignored() =>
+        (await fixture.Caller.GetAsync("/v1/locks/free", ("Idempotency-Key", ""))).Expect(200);
 
     [Theory]
     [InlineData("k", "k")]

@@ -18,7 +18,8 @@ public sealed class LongBodyTests
     {
         await using ServiceAlone service = await ServiceAlone.StartAsync("TrustedProxies=127.0.0.1");
         byte[] begun = Encoding.ASCII.GetBytes(
-            $"PUT /v1/config/slow HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: 192.0.2.1\r\nContent-Type: application/json\r\nContent-Length: 500000\r\n\r\n\"{new string('x', 200_000)}");
+            $"PUT /v1/config/slow HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: 192.0.2.1\r\nContent-Type: application/json\r\nContent-Length: 500000\r\n\r\n\"{new string('x', 200_000)}"
+        );
         List<TcpClient> slow = [];
         for (int i = 0; i < 40; i++)
         {
@@ -30,7 +31,14 @@ public sealed class LongBodyTests
         string refused = await await Task.WhenAny(slow.Select(ReadAsync));
 
         Assert.StartsWith("HTTP/1.1 429", refused, StringComparison.Ordinal);
-        (await service.Caller.SendAsync(HttpMethod.Put, "/v1/config/quick", JsonSerializer.Serialize(new string('x', 500_000)), ("X-Forwarded-For", "192.0.2.2"))).Expect(201);
+        (
+            await service.Caller.SendAsync(
+                HttpMethod.Put,
+                "/v1/config/quick",
+                JsonSerializer.Serialize(new string('x', 500_000)),
+                ("X-Forwarded-For", "192.0.2.2")
+            )
+        ).Expect(201);
         slow.ForEach(client => client.Dispose());
     }
 
@@ -42,7 +50,9 @@ public sealed class LongBodyTests
         await using ServiceAlone service = await ServiceAlone.StartAsync(["DOTNET_GCHeapHardLimit=0x10000000"], []);
         (await service.Caller.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
         byte[] request = Encoding.ASCII.GetBytes(
-            "POST /v1/locks/a/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 17\r\n\r\n{\"waitMs\":600000}" + new string('x', 1_000_000));
+            "POST /v1/locks/a/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 17\r\n\r\n{\"waitMs\":600000}"
+                + new string('x', 1_000_000)
+        );
         List<TcpClient> waiting = [];
         for (int i = 0; i < 400; i++)
         {
@@ -52,7 +62,11 @@ public sealed class LongBodyTests
             _ = waiting[i].GetStream().WriteAsync(request).AsTask();
         }
 
-        await Eventually.TrueAsync("all wait", async () => (await service.Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 400, TimeSpan.FromMinutes(3));
+        await Eventually.TrueAsync(
+            "all wait",
+            async () => (await service.Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 400,
+            TimeSpan.FromMinutes(3)
+        );
         waiting.ForEach(client => client.Dispose());
     }
 
@@ -60,28 +74,43 @@ public sealed class LongBodyTests
     [Fact]
     public async Task Many_who_send_and_read_32_MiB_at_once_are_served_one_after_the_other()
     {
-        await using ServiceAlone service = await ServiceAlone.StartAsync(["DOTNET_GCHeapHardLimit=0x18000000"], ["TrustedProxies=127.0.0.1", "DataMegabytesPerSecond=100"]);
+        await using ServiceAlone service = await ServiceAlone.StartAsync(
+            ["DOTNET_GCHeapHardLimit=0x18000000"],
+            ["TrustedProxies=127.0.0.1", "DataMegabytesPerSecond=100"]
+        );
         byte[] body = new byte[32 * 1024 * 1024];
 
-        HttpStatusCode[] put = await Task.WhenAll(Enumerable.Range(0, 16).Select(async i =>
-        {
-            using var request = new HttpRequestMessage(HttpMethod.Put, $"/v1/config/large{i}") { Content = new ByteArrayContent(body) };
-            request.Headers.Add("X-Forwarded-For", $"192.0.2.{i}");
-            using HttpResponseMessage answer = await service.Process.Http.SendAsync(request);
-            return answer.StatusCode;
-        }));
-        long[] read = await Task.WhenAll(Enumerable.Range(0, 16).Select(async i =>
-        {
-            using HttpResponseMessage answer = await service.Process.Http.GetAsync($"/v1/config/large{i}", HttpCompletionOption.ResponseHeadersRead);
-            long length = 0;
-            byte[] part = new byte[64 * 1024];
-            await using Stream content = await answer.Content.ReadAsStreamAsync();
-            for (int count; (count = await content.ReadAsync(part)) > 0; length += count)
-            {
-            }
+        HttpStatusCode[] put = await Task.WhenAll(
+            Enumerable
+                .Range(0, 16)
+                .Select(async i =>
+                {
+                    using var request = new HttpRequestMessage(HttpMethod.Put, $"/v1/config/large{i}")
+                    {
+                        Content = new ByteArrayContent(body),
+                    };
+                    request.Headers.Add("X-Forwarded-For", $"192.0.2.{i}");
+                    using HttpResponseMessage answer = await service.Process.Http.SendAsync(request);
+                    return answer.StatusCode;
+                })
+        );
+        long[] read = await Task.WhenAll(
+            Enumerable
+                .Range(0, 16)
+                .Select(async i =>
+                {
+                    using HttpResponseMessage answer = await service.Process.Http.GetAsync(
+                        $"/v1/config/large{i}",
+                        HttpCompletionOption.ResponseHeadersRead
+                    );
+                    long length = 0;
+                    byte[] part = new byte[64 * 1024];
+                    await using Stream content = await answer.Content.ReadAsStreamAsync();
+                    for (int count; (count = await content.ReadAsync(part)) > 0; length += count) { }
 
-            return length;
-        }));
+                    return length;
+                })
+        );
 
         Assert.All(put, status => Assert.Equal(HttpStatusCode.Created, status));
         Assert.All(read, length => Assert.Equal(body.Length, length));

@@ -45,7 +45,16 @@ public class NameTests(ServiceFixture fixture)
         Answer lease = (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire")).Expect(200);
         string id = lease.Text("leaseId");
 
-        foreach (string path in new[] { Uri.EscapeDataString(id), string.Concat(id.Select(one => char.IsAscii(one) || char.IsSurrogate(one) ? one.ToString() : Uri.EscapeDataString(one.ToString()))).Replace("𞤀", "%F0%9E%A4%80", StringComparison.Ordinal) })
+        foreach (
+            string path in new[]
+            {
+                Uri.EscapeDataString(id),
+                string.Concat(
+                        id.Select(one => char.IsAscii(one) || char.IsSurrogate(one) ? one.ToString() : Uri.EscapeDataString(one.ToString()))
+                    )
+                    .Replace("𞤀", "%F0%9E%A4%80", StringComparison.Ordinal),
+            }
+        )
         {
             Assert.Equal(_name, (await fixture.Caller.GetAsync($"/v1/leases/{path}")).Expect(200).Json["names"]![0]!.ToString());
         }
@@ -60,7 +69,10 @@ public class NameTests(ServiceFixture fixture)
     public async Task A_percent_sign_behind_the_path_changes_nothing()
     {
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{Escaped}?comment=50%25", "1")).Expect(201);
-        (await fixture.Caller.GetAsync($"/v1/config/{Escaped.Replace("%2F", "%252F", StringComparison.Ordinal)}")).ExpectProblem(400, "invalid-request");
+        (await fixture.Caller.GetAsync($"/v1/config/{Escaped.Replace("%2F", "%252F", StringComparison.Ordinal)}")).ExpectProblem(
+            400,
+            "invalid-request"
+        );
     }
 
     [Fact]
@@ -68,7 +80,9 @@ public class NameTests(ServiceFixture fixture)
     {
         string first = (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire")).Expect(200).Text("leaseId");
         Task<Answer> second = fixture.Caller.PostAsync($"/v1/locks/{Escaped}/acquire", """{"waitMs":600000}""");
-        await Eventually.TrueAsync("it waits", async () => (await fixture.Caller.GetAsync($"/v1/locks/{Escaped}")).Number("queueLength") == 1);
+        await Eventually.TrueAsync("it waits", async () =>
+            (await fixture.Caller.GetAsync($"/v1/locks/{Escaped}")).Number("queueLength") == 1
+        );
 
         (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}/release", new JsonObject { ["leaseId"] = first }.ToJsonString())).Expect(204);
 
@@ -79,12 +93,22 @@ public class NameTests(ServiceFixture fixture)
     public async Task Several_locks_and_a_transaction_name_them_in_their_bodies()
     {
         JsonArray locks = [new JsonObject { ["name"] = _name }, new JsonObject { ["name"] = $"{_name}2" }];
-        Answer lease = (await fixture.Caller.PostAsync("/v1/multilocks/acquire", new JsonObject { ["locks"] = locks }.ToJsonString())).Expect(200);
+        Answer lease = (
+            await fixture.Caller.PostAsync("/v1/multilocks/acquire", new JsonObject { ["locks"] = locks }.ToJsonString())
+        ).Expect(200);
         (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}2/acquire")).ExpectProblem(409, "lock-held");
-        (await fixture.Caller.PostAsync("/v1/multilocks/release", new JsonObject { ["leaseId"] = lease.Text("leaseId") }.ToJsonString())).Expect(204);
+        (
+            await fixture.Caller.PostAsync("/v1/multilocks/release", new JsonObject { ["leaseId"] = lease.Text("leaseId") }.ToJsonString())
+        ).Expect(204);
         (await fixture.Caller.PostAsync($"/v1/locks/{Escaped}2/acquire")).Expect(200);
 
-        JsonArray then = [new JsonObject { ["increment"] = new JsonObject { ["counter"] = _name, ["by"] = 5 } }];
+        JsonArray then =
+        [
+            new JsonObject
+            {
+                ["increment"] = new JsonObject { ["counter"] = _name, ["by"] = 5 },
+            },
+        ];
         (await fixture.Caller.PostAsync("/v1/transactions", new JsonObject { ["then"] = then }.ToJsonString())).Expect(200);
         Assert.Equal(5, (await fixture.Caller.GetAsync($"/v1/counters/{Escaped}")).Expect(200).Number("value"));
     }
@@ -93,16 +117,35 @@ public class NameTests(ServiceFixture fixture)
     public async Task Values_computed_once_barriers_and_messages_have_them_too()
     {
         string lease = (await fixture.Caller.PostAsync($"/v1/once/{Escaped}")).Expect(200).Text("leaseId");
-        (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/once/{Escaped}", new JsonObject { ["leaseId"] = lease, ["value"] = 7 }.ToJsonString())).Expect(204);
+        (
+            await fixture.Caller.SendAsync(
+                HttpMethod.Put,
+                $"/v1/once/{Escaped}",
+                new JsonObject { ["leaseId"] = lease, ["value"] = 7 }.ToJsonString()
+            )
+        ).Expect(204);
         Assert.Equal(7, (await fixture.Caller.PostAsync($"/v1/once/{Escaped}")).Expect(200).Number("value"));
 
-        Answer[] arrived = await Task.WhenAll("a/1 ä".Split(' ').Select(one =>
-            fixture.Caller.PostAsync($"/v1/barriers/{Escaped}/arrive", new JsonObject { ["participant"] = one, ["parties"] = 2 }.ToJsonString())));
+        Answer[] arrived = await Task.WhenAll(
+            "a/1 ä"
+                .Split(' ')
+                .Select(one =>
+                    fixture.Caller.PostAsync(
+                        $"/v1/barriers/{Escaped}/arrive",
+                        new JsonObject { ["participant"] = one, ["parties"] = 2 }.ToJsonString()
+                    )
+                )
+        );
         Assert.All(arrived, answer => Assert.Contains("a/1", answer.Expect(200).Body, StringComparison.Ordinal));
 
         (await fixture.Caller.PostAsync($"/v1/queues/{Escaped}/enqueue", """{"body":"x"}""")).Expect(201);
         JsonNode message = (await fixture.Caller.PostAsync($"/v1/queues/{Escaped}/dequeue")).Expect(200).Json["messages"]![0]!;
-        (await fixture.Caller.PostAsync($"/v1/queues/{Escaped}/ack", new JsonObject { ["leaseIds"] = new JsonArray((string)message["leaseId"]!) }.ToJsonString())).Expect(200);
+        (
+            await fixture.Caller.PostAsync(
+                $"/v1/queues/{Escaped}/ack",
+                new JsonObject { ["leaseIds"] = new JsonArray((string)message["leaseId"]!) }.ToJsonString()
+            )
+        ).Expect(200);
     }
 
     [Fact]
@@ -130,7 +173,11 @@ public class NameTests(ServiceFixture fixture)
         string[] names = ["a", "a.b", "a/1", "a/2/x", "a/2/y", "a/3", "b", "b/1", "ü/1", "ü/2"];
         foreach (string name in names)
         {
-            (await fixture.Caller.PostAsync($"/v1/{kind}/{Uri.EscapeDataString($"{top}/{name}")}/{(kind == "locks" ? "acquire" : "increment")}")).Expect(200);
+            (
+                await fixture.Caller.PostAsync(
+                    $"/v1/{kind}/{Uri.EscapeDataString($"{top}/{name}")}/{(kind == "locks" ? "acquire" : "increment")}"
+                )
+            ).Expect(200);
         }
 
         Assert.Equal(["a a.b b", "a/ b/ ü/"], await LevelAsync($"{top}/", 100));
@@ -138,7 +185,10 @@ public class NameTests(ServiceFixture fixture)
         Assert.Equal(["", ""], await LevelAsync($"{top}/c", 100));
         Assert.Equal(["a a.b b", "a/ b/ ü/"], await LevelAsync($"{top}/", 1));
         Assert.Equal(["a a.b b", "a/ b/ ü/"], await LevelAsync($"{top}/", 2));
-        Assert.Equal(names.Order(StringComparer.Ordinal), (await ListAsync(kind, $"{top}/")).Select(item => ((string)item["name"]!)[(top.Length + 1)..]));
+        Assert.Equal(
+            names.Order(StringComparer.Ordinal),
+            (await ListAsync(kind, $"{top}/")).Select(item => ((string)item["name"]!)[(top.Length + 1)..])
+        );
         Assert.False((await fixture.Caller.GetAsync($"/v1/{kind}?prefix={top}")).Expect(200).Json.ContainsKey("prefixes"));
         (await fixture.Caller.GetAsync($"/v1/{kind}?delimiter=.")).ExpectProblem(400, "invalid-request").ExpectErrors("delimiter");
 
@@ -146,10 +196,13 @@ public class NameTests(ServiceFixture fixture)
         {
             List<string> items = [];
             List<string> prefixes = [];
-            for (string? after = ""; after is not null;)
+            for (string? after = ""; after is not null; )
             {
-                Answer page = (await fixture.Caller.GetAsync(
-                    $"/v1/{kind}?delimiter=/&limit={limit}&prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(after)}")).Expect(200);
+                Answer page = (
+                    await fixture.Caller.GetAsync(
+                        $"/v1/{kind}?delimiter=/&limit={limit}&prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(after)}"
+                    )
+                ).Expect(200);
                 items.AddRange(page.Json["items"]!.AsArray().Select(item => (string)item!["name"]!));
                 prefixes.AddRange(page.Json["prefixes"]!.AsArray().Select(one => (string)one!));
                 after = (string?)page.Json["next"];
@@ -165,15 +218,28 @@ public class NameTests(ServiceFixture fixture)
     public async Task An_agent_uses_them_as_they_are()
     {
         await using Agent agent = await Agent.ConnectAsync(fixture.Service);
-        JsonObject lease = await agent.CallAsync("acquire_lock", new JsonObject { ["name"] = _name, ["owner"] = "ann", ["purpose"] = "names" }.ToJsonString());
+        JsonObject lease = await agent.CallAsync(
+            "acquire_lock",
+            new JsonObject
+            {
+                ["name"] = _name,
+                ["owner"] = "ann",
+                ["purpose"] = "names",
+            }.ToJsonString()
+        );
 
         Assert.Equal(_name, (string)lease["name"]!);
         Assert.True((bool)(await fixture.Caller.GetAsync($"/v1/locks/{Escaped}")).Expect(200).Json["held"]!);
     }
 
     private async Task<JsonObject[]> ListAsync(string kind, string prefix) =>
-        [.. (await fixture.Caller.GetAsync($"/v1/{kind}?prefix={Uri.EscapeDataString(prefix)}")).Expect(200).Json["items"]!.AsArray().Select(item => item!.AsObject())];
+        [
+            .. (await fixture.Caller.GetAsync($"/v1/{kind}?prefix={Uri.EscapeDataString(prefix)}")).Expect(200).Json["items"]!
+                .AsArray()
+                .Select(item => item!.AsObject()),
+        ];
 
     /// <summary>What an object says itself: some call the name otherwise.</summary>
-    private static IEnumerable<string> Texts(JsonObject json) => json.Select(member => member.Value).OfType<JsonValue>().Select(value => value.ToString());
+    private static IEnumerable<string> Texts(JsonObject json) =>
+        json.Select(member => member.Value).OfType<JsonValue>().Select(value => value.ToString());
 }

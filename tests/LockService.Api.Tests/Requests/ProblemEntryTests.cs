@@ -13,7 +13,10 @@ public sealed class ProblemEntryTests(ServiceFixture fixture)
     [Fact]
     public async Task Every_problem_is_explained_at_its_type()
     {
-        ProblemKind[] kinds = [.. typeof(ProblemKind).Assembly.GetTypes().SelectMany(type => type.GetFields(Fields)).Select(Kind).OfType<ProblemKind>()];
+        ProblemKind[] kinds =
+        [
+            .. typeof(ProblemKind).Assembly.GetTypes().SelectMany(type => type.GetFields(Fields)).Select(Kind).OfType<ProblemKind>(),
+        ];
 
         Assert.True(kinds.Length > 30, "the problems were not found");
         foreach (ProblemKind kind in kinds)
@@ -26,7 +29,8 @@ public sealed class ProblemEntryTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Other_addresses_there_have_no_entry() => (await fixture.Caller.GetAsync("/problems/lock-broken")).ExpectProblem(404, "not-found");
+    public async Task Other_addresses_there_have_no_entry() =>
+        (await fixture.Caller.GetAsync("/problems/lock-broken")).ExpectProblem(404, "not-found");
 
     private static ProblemKind? Kind(FieldInfo field) => field.FieldType == typeof(ProblemKind) ? (ProblemKind?)field.GetValue(null) : null;
 }

@@ -9,7 +9,8 @@ public sealed class RawInputTests(ServiceFixture fixture)
     [Fact]
     public async Task A_body_beyond_1_MiB_is_too_large_by_its_length()
     {
-        string head = "POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 30000000\r\n\r\n{";
+        string head =
+            "POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 30000000\r\n\r\n{";
 
         string answer = await RawRequest.SendAsync(fixture.Service.Address, head);
 
@@ -22,7 +23,8 @@ public sealed class RawInputTests(ServiceFixture fixture)
     [InlineData(30_000_000)]
     public async Task A_client_that_sends_everything_before_it_listens_learns_that_it_was_too_large(int length)
     {
-        string head = $"POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: {length}\r\n\r\n";
+        string head =
+            $"POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: {length}\r\n\r\n";
 
         string answer = await RawRequest.SendAsync(fixture.Service.Address, head + new string(' ', length));
 
@@ -33,7 +35,8 @@ public sealed class RawInputTests(ServiceFixture fixture)
     [Fact]
     public async Task An_endless_body_is_too_large_as_soon_as_it_has_passed_1_MiB()
     {
-        string head = "POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n";
+        string head =
+            "POST /v1/queues/bad-input/enqueue HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n";
         string chunk = $"10000\r\n{new string(' ', 0x10000)}\r\n";
 
         string answer = await RawRequest.SendAsync(fixture.Service.Address, head + string.Concat(Enumerable.Repeat(chunk, 17)));
@@ -51,9 +54,15 @@ public sealed class RawInputTests(ServiceFixture fixture)
     [InlineData("POST /v1/locks/smuggled/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Length: -1\r\n\r\n", 400)]
     [InlineData("POST /v1/locks/smuggled/acquire HTTP/1.1\r\nHost: localhost\nContent-Length: 0\r\n\r\n", 400)]
     [InlineData("POST /v1/locks/smuggled/acquire HTTP/1.1\nHost: localhost\r\nContent-Length: 0\r\n\r\n", 400)]
-    [InlineData("POST /v1/locks/smuggled/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 400)]
+    [InlineData(
+        "POST /v1/locks/smuggled/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
+        400
+    )]
     [InlineData("POST /v1/locks/smuggled/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\nContent-Length: 3\r\n\r\n{}", 400)]
-    [InlineData("POST /v1/locks/smuggled/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n2;\n{}\r\n0\r\n\r\n", 400)]
+    [InlineData(
+        "POST /v1/locks/smuggled/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n2;\n{}\r\n0\r\n\r\n",
+        400
+    )]
     public async Task What_is_not_even_HTTP_is_answered_with_a_problem_and_closed(string request, int status)
     {
         IReadOnlyList<string> before = await fixture.Tree.ResourcesAsync();

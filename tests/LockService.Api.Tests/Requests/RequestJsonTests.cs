@@ -10,7 +10,11 @@ namespace LockService.Api.Tests.Requests;
 public sealed class RequestJsonTests
 {
     public static TheoryData<Type> Requests =>
-        [.. typeof(ICheckedRequest).Assembly.GetExportedTypes().Where(type => type.IsClass && type.IsAssignableTo(typeof(ICheckedRequest)))];
+        [
+            .. typeof(ICheckedRequest)
+                .Assembly.GetExportedTypes()
+                .Where(type => type.IsClass && type.IsAssignableTo(typeof(ICheckedRequest))),
+        ];
 
     [Fact]
     public void What_is_left_out_gets_its_default()
@@ -38,9 +42,14 @@ public sealed class RequestJsonTests
     [Fact]
     public void So_it_is_for_the_members_of_items()
     {
-        MultiAcquireRequest locks = JsonSerializer.Deserialize("""{"locks":[{"name":"a","mode":null}]}""", RequestJson.Of<MultiAcquireRequest>())!;
+        MultiAcquireRequest locks = JsonSerializer.Deserialize(
+            """{"locks":[{"name":"a","mode":null}]}""",
+            RequestJson.Of<MultiAcquireRequest>()
+        )!;
         EnqueueRequest messages = JsonSerializer.Deserialize(
-            """{"messages":[{"body":1,"priority":null,"delayMs":null,"ttlMs":null,"deduplicationKey":null}]}""", RequestJson.Of<EnqueueRequest>())!;
+            """{"messages":[{"body":1,"priority":null,"delayMs":null,"ttlMs":null,"deduplicationKey":null}]}""",
+            RequestJson.Of<EnqueueRequest>()
+        )!;
 
         Assert.Equal(new LockToAcquire { Name = "a" }, Assert.Single(locks.Locks));
         Assert.Equal(new NewMessage(), Assert.Single(messages.Messages!) with { Body = default });

@@ -20,22 +20,38 @@ public sealed class ScheduleEndpointTests(ServiceFixture fixture)
         Answer set = (await PutAsync(schedule)).Expect(200);
         Answer messages = (await fixture.Caller.PostAsync($"/v1/queues/{_name}/dequeue", """{"waitMs":20000}""")).Expect(200);
 
-        Assert.Equal(["name", "queue", "message", "everyMs", "missed", "nextAt", "lastAt", "lastMessageId"], set.Json.Select(member => member.Key));
-        Assert.Equal((_name, "once", 500, null, null), (set.Text("name"), set.Text("missed"), set.Number("everyMs"), set.Json["lastAt"], set.Json["lastMessageId"]));
+        Assert.Equal(
+            ["name", "queue", "message", "everyMs", "missed", "nextAt", "lastAt", "lastMessageId"],
+            set.Json.Select(member => member.Key)
+        );
+        Assert.Equal(
+            (_name, "once", 500, null, null),
+            (set.Text("name"), set.Text("missed"), set.Number("everyMs"), set.Json["lastAt"], set.Json["lastMessageId"])
+        );
         Assert.Equal("""{"job":1}""", set.Json["message"]!["body"]!.ToJsonString());
         JsonNode message = Assert.Single(messages.Json["messages"]!.AsArray())!;
         Assert.Equal(("""{"job":1}""", 3), (message["body"]!.ToJsonString(), (int)message["priority"]!));
         await Eventually.TrueAsync("the schedule tells of a later message", async () =>
-            (await fixture.Caller.GetAsync(Path)).Expect(200) is var state && state.Json["lastMessageId"] is { } last && (string)last! != (string)message["messageId"]!);
+            (await fixture.Caller.GetAsync(Path)).Expect(200) is var state
+            && state.Json["lastMessageId"] is { } last
+            && (string)last! != (string)message["messageId"]!
+        );
         (await DeleteAsync()).Expect(204);
     }
 
     [Fact]
     public async Task A_cron_expression_tells_its_next_time_in_its_time_zone()
     {
-        Answer set = (await PutAsync($$"""{"queue":"{{_name}}","message":{"body":null},"cron":"30 2 * * *","timeZone":"Asia/Tokyo","missed":"skip"}""")).Expect(200);
+        Answer set = (
+            await PutAsync(
+                $$"""{"queue":"{{_name}}","message":{"body":null},"cron":"30 2 * * *","timeZone":"Asia/Tokyo","missed":"skip"}"""
+            )
+        ).Expect(200);
 
-        Assert.Equal((17, 30, 0), set.Json["nextAt"]!.GetValue<DateTimeOffset>() is var next ? (next.Hour, next.Minute, next.Second) : default);
+        Assert.Equal(
+            (17, 30, 0),
+            set.Json["nextAt"]!.GetValue<DateTimeOffset>() is var next ? (next.Hour, next.Minute, next.Second) : default
+        );
         Assert.Equal(("30 2 * * *", "Asia/Tokyo", "skip"), (set.Text("cron"), set.Text("timeZone"), set.Text("missed")));
         Answer list = (await fixture.Caller.GetAsync($"/v1/schedules?prefix={_name}")).Expect(200);
         Assert.Equal(set.Json.ToJsonString(), Assert.Single(list.Json["items"]!.AsArray())!.ToJsonString());
@@ -80,8 +96,10 @@ public sealed class ScheduleEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task A_message_that_is_too_large_is_refused() => (await PutAsync(
-        $$"""{"queue":"q","message":{"body":"{{new string('x', 16 * 1024)}}"},"everyMs":500}""")).ExpectProblem(413, "too-large").ExpectErrors("message.body");
+    public async Task A_message_that_is_too_large_is_refused() =>
+        (await PutAsync($$"""{"queue":"q","message":{"body":"{{new string('x', 16 * 1024)}}"},"everyMs":500}"""))
+            .ExpectProblem(413, "too-large")
+            .ExpectErrors("message.body");
 
     private Task<Answer> PutAsync(string body) => fixture.Caller.SendAsync(HttpMethod.Put, Path, body);
 

@@ -12,11 +12,14 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
     [Fact]
     public async Task A_lease_on_permits_has_the_contracts_shape_and_everybody_sees_it()
     {
-        Answer granted = (await PostAsync("acquire", """{"permits":2,"limit":5,"ttlMs":45000,"owner":"me","metadata":{"job":"42"}}""")).Expect(200);
+        Answer granted = (
+            await PostAsync("acquire", """{"permits":2,"limit":5,"ttlMs":45000,"owner":"me","metadata":{"job":"42"}}""")
+        ).Expect(200);
 
         Assert.Equal(
             ["name", "permits", "leaseId", "fencingToken", "owner", "ttlMs", "waitedMs", "acquiredAt", "expiresAt"],
-            granted.Json.Select(member => member.Key));
+            granted.Json.Select(member => member.Key)
+        );
         Assert.Equal((2, 45_000), (granted.Number("permits"), granted.Number("ttlMs")));
         Answer state = (await fixture.Caller.GetAsync(_semaphore)).Expect(200);
         Assert.Equal(["name", "limit", "available", "holders", "waiters", "queueLength"], state.Json.Select(member => member.Key));
@@ -126,7 +129,10 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
         Answer all = (await fixture.Caller.GetAsync($"/v1/semaphores?prefix={prefix}")).Expect(200);
         Answer first = (await fixture.Caller.GetAsync($"/v1/semaphores?prefix={prefix}&limit=1")).Expect(200);
 
-        Assert.Equal([(0, $"{prefix}-a"), (2, $"{prefix}-b")], all.Json["items"]!.AsArray().Select(item => ((int)item!["available"]!, (string)item["name"]!)));
+        Assert.Equal(
+            [(0, $"{prefix}-a"), (2, $"{prefix}-b")],
+            all.Json["items"]!.AsArray().Select(item => ((int)item!["available"]!, (string)item["name"]!))
+        );
         Assert.Equal($"{prefix}-a", first.Text("next"));
     }
 
@@ -183,7 +189,8 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
 
     private Task<Answer> PostAsync(string verb, string? body = null) => fixture.Caller.PostAsync($"{_semaphore}/{verb}", body);
 
-    private Task<Answer> PutAsync(string body, params (string, string)[] headers) => fixture.Caller.SendAsync(HttpMethod.Put, _semaphore, body, headers);
+    private Task<Answer> PutAsync(string body, params (string, string)[] headers) =>
+        fixture.Caller.SendAsync(HttpMethod.Put, _semaphore, body, headers);
 
     private Task<Answer> DeleteAsync(string query, params (string, string)[] headers) =>
         fixture.Caller.SendAsync(HttpMethod.Delete, _semaphore + query, null, headers);

@@ -12,7 +12,13 @@ namespace LockService.Api.Tests.Sockets;
 public sealed class SocketFixture : ServiceFixture
 {
     private protected override async Task<Caller> NewCallerAsync() =>
-        new(new HttpClient(await SocketClient.ConnectAsync(Service.Address)) { BaseAddress = Service.Address, Timeout = Timeout.InfiniteTimeSpan });
+        new(
+            new HttpClient(await SocketClient.ConnectAsync(Service.Address))
+            {
+                BaseAddress = Service.Address,
+                Timeout = Timeout.InfiniteTimeSpan,
+            }
+        );
 }
 
 [CollectionDefinition(Name)]

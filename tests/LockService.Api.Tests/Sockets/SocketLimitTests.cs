@@ -50,14 +50,24 @@ public sealed class SocketLimitTests
             await client.SendAsync($$"""{"id":"w{{i}}","post":"/v1/locks/a/acquire","body":{"waitMs":600000{{space}} } }""");
         }
 
-        await Eventually.TrueAsync("all wait", async () => (await service.Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 400, TimeSpan.FromMinutes(3));
+        await Eventually.TrueAsync(
+            "all wait",
+            async () => (await service.Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 400,
+            TimeSpan.FromMinutes(3)
+        );
     }
 
     [Fact]
     public void What_a_lasting_request_would_keep_for_nothing_is_refused()
     {
         Assert.False(SocketMessage.Read("""{"id":1,"get":"/v1/locks/a/events","body":{}}"""u8)[0].Errors.None);
-        Assert.False(SocketMessage.Read(Encoding.UTF8.GetBytes($$"""{"id":1,"get":"/v1/locks/a/events","headers":{"Prefer":"{{new string('x', 5000)}}"} }"""))[0].Errors.None);
+        Assert.False(
+            SocketMessage
+                .Read(
+                    Encoding.UTF8.GetBytes($$"""{"id":1,"get":"/v1/locks/a/events","headers":{"Prefer":"{{new string('x', 5000)}}"} }""")
+                )[0]
+                .Errors.None
+        );
     }
 
     [Fact]
@@ -69,7 +79,9 @@ public sealed class SocketLimitTests
         await silent.ConnectAsync(new UriBuilder(service.Process.Address) { Scheme = "ws", Path = "/v1/socket" }.Uri, default);
         using SocketClient client = await SocketClient.ConnectAsync(service.Process.Address);
         await client.AskAsync("""{"post":"/v1/locks/a/acquire"}""");
-        await client.SendAsync("""[{"id":"wait","post":"/v1/locks/a/acquire","body":{"waitMs":600000}},{"id":"events","get":"/v1/locks/a/events"}]""");
+        await client.SendAsync(
+            """[{"id":"wait","post":"/v1/locks/a/acquire","body":{"waitMs":600000}},{"id":"events","get":"/v1/locks/a/events"}]"""
+        );
         await Eventually.TrueAsync("one waits", async () => (await service.Caller.GetAsync("/v1/locks/a")).Number("queueLength") == 1);
 
         await service.Process.TerminateAsync();
@@ -77,7 +89,10 @@ public sealed class SocketLimitTests
         Assert.Equal(0, await Eventually.CompletesAsync("the service ends", service.Process.Exited));
         await Eventually.CompletesAsync("the connection ends", client.Ended);
         Assert.Equal(WebSocketCloseStatus.EndpointUnavailable, client.CloseStatus);
-        Assert.Equal(["events 200", "wait 503"], client.Others.Where(one => one["status"] is not null).Select(one => $"{one["id"]} {one["status"]}").Order());
+        Assert.Equal(
+            ["events 200", "wait 503"],
+            client.Others.Where(one => one["status"] is not null).Select(one => $"{one["id"]} {one["status"]}").Order()
+        );
     }
 
     [Fact]
@@ -137,7 +152,11 @@ public sealed class SocketLimitTests
     {
         using var socket = new SilentSocket { Reading = new TaskCompletionSource() };
         bool isCut = false;
-        var unread = new UnreadAnswers(new GuardOptions { MaxUnreadBytes = 1_000_000 }, TimeProvider.System, NullLogger<UnreadAnswers>.Instance);
+        var unread = new UnreadAnswers(
+            new GuardOptions { MaxUnreadBytes = 1_000_000 },
+            TimeProvider.System,
+            NullLogger<UnreadAnswers>.Instance
+        );
         var waiting = new UnreadAnswer("silent", () => isCut = true);
         unread.Count(new UnreadAnswer("other", () => Assert.Fail("It has less to read.")), 1);
         var output = new SocketOutput(socket, () => { }, TimeProvider.System, change => unread.Count(waiting, change));
@@ -188,21 +207,28 @@ public sealed class SocketLimitTests
 
         public override string? SubProtocol => null;
 
-        public override void Abort()
-        {
-        }
+        public override void Abort() { }
 
-        public override Task CloseAsync(WebSocketCloseStatus closeStatus, string? statusDescription, CancellationToken cancellationToken) => throw new NotSupportedException();
+        public override Task CloseAsync(WebSocketCloseStatus closeStatus, string? statusDescription, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
 
-        public override Task CloseOutputAsync(WebSocketCloseStatus closeStatus, string? statusDescription, CancellationToken cancellationToken) => throw new NotSupportedException();
+        public override Task CloseOutputAsync(
+            WebSocketCloseStatus closeStatus,
+            string? statusDescription,
+            CancellationToken cancellationToken
+        ) => throw new NotSupportedException();
 
-        public override void Dispose()
-        {
-        }
+        public override void Dispose() { }
 
-        public override Task<WebSocketReceiveResult> ReceiveAsync(ArraySegment<byte> buffer, CancellationToken cancellationToken) => throw new NotSupportedException();
+        public override Task<WebSocketReceiveResult> ReceiveAsync(ArraySegment<byte> buffer, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
 
-        public override Task SendAsync(ArraySegment<byte> buffer, WebSocketMessageType messageType, bool endOfMessage, CancellationToken cancellationToken)
+        public override Task SendAsync(
+            ArraySegment<byte> buffer,
+            WebSocketMessageType messageType,
+            bool endOfMessage,
+            CancellationToken cancellationToken
+        )
         {
             Sent.Add(Encoding.UTF8.GetString(buffer));
             return Reading?.Task ?? Task.CompletedTask;

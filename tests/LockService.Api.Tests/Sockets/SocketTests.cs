@@ -40,7 +40,9 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
     [Fact]
     public async Task An_array_has_many_requests_and_each_its_own_answer()
     {
-        await _client.SendAsync($"[{string.Join(',', Enumerable.Range(0, 1_000).Select(i => $$$"""{"id":"n{{{i}}}","post":"/v1/counters/{{{_name}}}/increment"}"""))}]");
+        await _client.SendAsync(
+            $"[{string.Join(',', Enumerable.Range(0, 1_000).Select(i => $$$"""{"id":"n{{{i}}}","post":"/v1/counters/{{{_name}}}/increment"}"""))}]"
+        );
 
         await Eventually.TrueAsync("all are answered", () => _client.Others.Count == 1_000);
         Assert.Equal(Enumerable.Range(1, 1_000), _client.Others.Select(one => (int)one["body"]!["value"]!).Order());
@@ -70,20 +72,27 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
         Assert.Equal(1, (int)first["body"]!["value"]!);
         Assert.Equal(1, (int)again["body"]!["value"]!);
         Assert.Equal("true", (string)again["headers"]!["Idempotency-Replayed"]!);
-        Assert.Equal(422, (int)(await _client.AskAsync(request.Replace("\"key\"", "\"body\":{\"by\":2},\"key\"", StringComparison.Ordinal)))["status"]!);
+        Assert.Equal(
+            422,
+            (int)(await _client.AskAsync(request.Replace("\"key\"", "\"body\":{\"by\":2},\"key\"", StringComparison.Ordinal)))["status"]!
+        );
     }
 
     [Fact]
     public async Task One_request_is_hung_up_and_the_others_go_on()
     {
         await _client.AskAsync($$$"""{"post":"/v1/locks/{{{_name}}}/acquire"}""");
-        await _client.SendAsync($$$"""[{"id":"a","post":"/v1/locks/{{{_name}}}/acquire","body":{"waitMs":600000}},{"id":"b","get":"/v1/locks/{{{_name}}}/events"}]""");
+        await _client.SendAsync(
+            $$$"""[{"id":"a","post":"/v1/locks/{{{_name}}}/acquire","body":{"waitMs":600000}},{"id":"b","get":"/v1/locks/{{{_name}}}/events"}]"""
+        );
         await QueueIsAsync(1);
 
         await _client.SendAsync("""{"cancel":"a"}""");
 
         await QueueIsAsync(0);
-        await Eventually.TrueAsync("its end is told", () => _client.Others.Any(one => (string?)one["id"] == "a" && (int?)one["status"] == 499));
+        await Eventually.TrueAsync("its end is told", () =>
+            _client.Others.Any(one => (string?)one["id"] == "a" && (int?)one["status"] == 499)
+        );
         await Eventually.TrueAsync("the stream begins", () => _client.Others.Any(one => one["event"] is not null));
         JsonObject resync = _client.Others.First(one => one["event"] is not null);
         Assert.Equal(["id", "event", "eventId", "body"], resync.Select(member => member.Key));
@@ -97,7 +106,9 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
     {
         await _client.AskAsync($$$"""{"post":"/v1/locks/{{{_name}}}/acquire"}""");
         using SocketClient other = await SocketClient.ConnectAsync(fixture.Service.Address);
-        await other.SendAsync($$$"""[{"id":1,"post":"/v1/locks/{{{_name}}}/acquire","body":{"waitMs":600000}},{"id":2,"post":"/v1/locks/{{{_name}}}/acquire","body":{"waitMs":600000}}]""");
+        await other.SendAsync(
+            $$$"""[{"id":1,"post":"/v1/locks/{{{_name}}}/acquire","body":{"waitMs":600000}},{"id":2,"post":"/v1/locks/{{{_name}}}/acquire","body":{"waitMs":600000}}]"""
+        );
         await QueueIsAsync(2);
 
         other.Cut();
@@ -182,6 +193,8 @@ public sealed class SocketTests(ServiceFixture fixture) : IAsyncLifetime
     public async Task A_request_without_an_upgrade_is_told_what_to_do() =>
         (await fixture.Caller.GetAsync("/v1/socket")).ExpectProblem(400, "invalid-request");
 
-    private Task QueueIsAsync(int length) => Eventually.TrueAsync(
-        $"{length} wait", async () => (await fixture.Caller.GetAsync($"/v1/locks/{_name}")).Expect(200).Number("queueLength") == length);
+    private Task QueueIsAsync(int length) =>
+        Eventually.TrueAsync($"{length} wait", async () =>
+            (await fixture.Caller.GetAsync($"/v1/locks/{_name}")).Expect(200).Number("queueLength") == length
+        );
 }

@@ -14,7 +14,9 @@ public sealed class HotEndpointTests(MeasuredService service)
         string name = $"hot-{Guid.NewGuid():n}";
         string first = (await service.Caller.PostAsync($"/v1/locks/{name}/acquire")).Expect(200).Text("leaseId");
         Task<Answer> waiting = service.Caller.PostAsync($"/v1/locks/{name}/acquire", """{"waitMs":60000}""");
-        await Eventually.TrueAsync("the second one waits", async () => (await service.Caller.GetAsync($"/v1/locks/{name}")).Number("queueLength") == 1);
+        await Eventually.TrueAsync("the second one waits", async () =>
+            (await service.Caller.GetAsync($"/v1/locks/{name}")).Number("queueLength") == 1
+        );
         (await service.Caller.PostAsync($"/v1/locks/{name}/acquire")).Expect(409);
         (await service.Caller.PostAsync($"/v1/locks/{name}/release", $$"""{"leaseId":"{{first}}"}""")).Expect(204);
         (await waiting).Expect(200);

@@ -17,7 +17,10 @@ public sealed class MeasuredService : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Receiver = await OtlpReceiver.StartAsync();
-        _service = await ServiceAlone.StartAsync(Receiver.Environment, ["SweepIntervalMs=1000", "MetricNames=locks/listed,locks/team/*,queues/listed"]);
+        _service = await ServiceAlone.StartAsync(
+            Receiver.Environment,
+            ["SweepIntervalMs=1000", "MetricNames=locks/listed,locks/team/*,queues/listed"]
+        );
     }
 
     public async Task DisposeAsync()

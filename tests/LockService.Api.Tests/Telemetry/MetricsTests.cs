@@ -17,7 +17,10 @@ public sealed partial class MetricsTests(MeasuredService service)
     public async Task What_dashboards_alerts_and_the_page_name_is_measured_and_the_page_leaves_out_nothing()
     {
         await UseAsync();
-        string[] wanted = [.. Dashboards.SelectMany(Expressions).Append(await File.ReadAllTextAsync(s_alerts)).SelectMany(NamesIn).Distinct()];
+        string[] wanted =
+        [
+            .. Dashboards.SelectMany(Expressions).Append(await File.ReadAllTextAsync(s_alerts)).SelectMany(NamesIn).Distinct(),
+        ];
         string[] told = [.. NamesIn(await File.ReadAllTextAsync(Repository.File("docs/metrics.md"))).Distinct()];
         Assert.True(wanted.Length > 30, $"only {wanted.Length} names were found");
 
@@ -55,18 +58,26 @@ public sealed partial class MetricsTests(MeasuredService service)
         await Eventually.TrueAsync("each is counted under its label", async () =>
         {
             text = (await service.Caller.GetAsync("/metrics")).Expect(200).Body;
-            return Has("queues_ready", "listed", 1) && Has("leases_wait_seconds_count", "listed", 1) && Has("leases_wait_seconds_count", "team/*", 2);
+            return Has("queues_ready", "listed", 1)
+                && Has("leases_wait_seconds_count", "listed", 1)
+                && Has("leases_wait_seconds_count", "team/*", 2);
         });
         Assert.DoesNotMatch("listed-not|team/[ab]", text);
 
-        bool Has(string metric, string name, int value) => Regex.IsMatch(text, $$"""lockservice_{{metric}}\{.*\bname="{{Regex.Escape(name)}}".*\} {{value}}\b""");
+        bool Has(string metric, string name, int value) =>
+            Regex.IsMatch(text, $$"""lockservice_{{metric}}\{.*\bname="{{Regex.Escape(name)}}".*\} {{value}}\b""");
     }
 
     [Fact]
     public async Task Prometheus_understands_every_panel()
     {
         string[] expressions = [.. Dashboards.SelectMany(Expressions)];
-        string rules = string.Join('\n', expressions.Select((one, i) => $"  - record: panel_{i}\n    expr: {one.Replace("$__rate_interval", "5m", StringComparison.Ordinal)}"));
+        string rules = string.Join(
+            '\n',
+            expressions.Select(
+                (one, i) => $"  - record: panel_{i}\n    expr: {one.Replace("$__rate_interval", "5m", StringComparison.Ordinal)}"
+            )
+        );
         string file = Path.GetTempFileName();
         try
         {
@@ -96,7 +107,8 @@ public sealed partial class MetricsTests(MeasuredService service)
     /// <summary>The names of metrics in a text. Labels begin like those of HTTP, and are in braces or behind "by".</summary>
     private static IEnumerable<string> NamesIn(string text) => Names().Matches(Labels().Replace(text, "")).Select(name => name.Value);
 
-    private static bool IsOurs(string family) => family.StartsWith("lockservice_", StringComparison.Ordinal) || family.StartsWith("zookeeper_", StringComparison.Ordinal);
+    private static bool IsOurs(string family) =>
+        family.StartsWith("lockservice_", StringComparison.Ordinal) || family.StartsWith("zookeeper_", StringComparison.Ordinal);
 
     [GeneratedRegex(@"\{[^{}]*\}|by \([^()]*\)")]
     private static partial Regex Labels();

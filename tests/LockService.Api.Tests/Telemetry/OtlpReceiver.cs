@@ -16,26 +16,30 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     /// <summary>The variables that have a service send everything here, soon.</summary>
     internal string[] Environment =>
-    [
-        $"OTEL_EXPORTER_OTLP_ENDPOINT={_server.Urls.Single()}", "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf",
-        "OTEL_BSP_SCHEDULE_DELAY=100", "OTEL_BLRP_SCHEDULE_DELAY=100", "OTEL_METRIC_EXPORT_INTERVAL=1000",
-    ];
+        [
+            $"OTEL_EXPORTER_OTLP_ENDPOINT={_server.Urls.Single()}",
+            "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf",
+            "OTEL_BSP_SCHEDULE_DELAY=100",
+            "OTEL_BLRP_SCHEDULE_DELAY=100",
+            "OTEL_METRIC_EXPORT_INTERVAL=1000",
+        ];
 
     /// <summary>All spans that have come.</summary>
     internal IReadOnlyList<Span> Spans =>
-    [
-        .. from request in _received
-           where request.Path == "/v1/traces"
-           from resource in Fields(request.Body, 1)
-           from scope in Fields(resource, 2)
-           from span in Fields(scope, 2)
-           select new Span(
-               Convert.ToHexStringLower(Fields(span, 1).Single().Span),
-               Convert.ToHexStringLower(Fields(span, 2).Single().Span),
-               Convert.ToHexStringLower(Fields(span, 4).SingleOrDefault().Span),
-               Encoding.UTF8.GetString(Fields(span, 5).Single().Span),
-               [.. Fields(span, 13).Select(link => Convert.ToHexStringLower(Fields(link, 2).Single().Span))]),
-    ];
+        [
+            .. from request in _received
+            where request.Path == "/v1/traces"
+            from resource in Fields(request.Body, 1)
+            from scope in Fields(resource, 2)
+            from span in Fields(scope, 2)
+            select new Span(
+                Convert.ToHexStringLower(Fields(span, 1).Single().Span),
+                Convert.ToHexStringLower(Fields(span, 2).Single().Span),
+                Convert.ToHexStringLower(Fields(span, 4).SingleOrDefault().Span),
+                Encoding.UTF8.GetString(Fields(span, 5).Single().Span),
+                [.. Fields(span, 13).Select(link => Convert.ToHexStringLower(Fields(link, 2).Single().Span))]
+            ),
+        ];
 
     internal static async Task<OtlpReceiver> StartAsync()
     {
@@ -68,7 +72,13 @@ internal sealed class OtlpReceiver : IAsyncDisposable
         while (message.Length > 0)
         {
             long key = ReadNumber(ref message);
-            int length = (key & 7) switch { 0 => 0, 1 => 8, 5 => 4, _ => (int)ReadNumber(ref message) };
+            int length = (key & 7) switch
+            {
+                0 => 0,
+                1 => 8,
+                5 => 4,
+                _ => (int)ReadNumber(ref message),
+            };
             if ((key & 7) == 0)
             {
                 ReadNumber(ref message);
@@ -92,8 +102,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
         do
         {
             number |= (long)(message.Span[i] & 0x7f) << (7 * i);
-        }
-        while (message.Span[i++] >= 0x80);
+        } while (message.Span[i++] >= 0x80);
 
         message = message[i..];
         return number;

@@ -12,10 +12,14 @@ internal static class Promtool
     /// <param name="arguments">What it is to do.</param>
     internal static async Task CheckAsync(string input, params string[] arguments)
     {
-        using Process process = Process.Start(new ProcessStartInfo("promtool", arguments)
-        {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
-        })!;
+        using Process process = Process.Start(
+            new ProcessStartInfo("promtool", arguments)
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
+        )!;
         Task<string[]> said = Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.StandardInput.WriteAsync(input);
         process.StandardInput.Close();

@@ -16,14 +16,24 @@ public sealed class TraceTests(MeasuredService service)
         string trace = ActivityTraceId.CreateRandom().ToHexString();
         string caller = ActivitySpanId.CreateRandom().ToHexString();
 
-        (await service.Caller.PostAsync(route.Replace("{name}", trace, StringComparison.Ordinal), null, ("traceparent", $"00-{trace}-{caller}-01"))).Expect(200);
+        (
+            await service.Caller.PostAsync(
+                route.Replace("{name}", trace, StringComparison.Ordinal),
+                null,
+                ("traceparent", $"00-{trace}-{caller}-01")
+            )
+        ).Expect(200);
 
         var path = new List<Span>();
         await Eventually.TrueAsync("the trace has come", () =>
         {
             path.Clear();
             Span[] spans = [.. service.Receiver.Spans.Where(span => span.Trace == trace)];
-            for (Span? next = spans.FirstOrDefault(span => span.Name == parts[^1]); next is not null; next = spans.FirstOrDefault(span => span.Id == path[0].Parent))
+            for (
+                Span? next = spans.FirstOrDefault(span => span.Name == parts[^1]);
+                next is not null;
+                next = spans.FirstOrDefault(span => span.Id == path[0].Parent)
+            )
             {
                 path.Insert(0, next);
             }
@@ -42,7 +52,11 @@ public sealed class TraceTests(MeasuredService service)
     {
         string trace = ActivityTraceId.CreateRandom().ToHexString();
         string leaseId = (await service.Caller.PostAsync("/v1/locks/slow/acquire", """{"ttlMs":600000}""")).Expect(200).Text("leaseId");
-        Task<Answer> slow = service.Caller.PostAsync("/v1/locks/slow/acquire", """{"waitMs":120000}""", ("traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom().ToHexString()}-01"));
+        Task<Answer> slow = service.Caller.PostAsync(
+            "/v1/locks/slow/acquire",
+            """{"waitMs":120000}""",
+            ("traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom().ToHexString()}-01")
+        );
 
         await Eventually.TrueAsync("it has entered the queue", () => Has("change", "queued") && Has("transaction", "Multi"));
         Assert.DoesNotContain(service.Receiver.Spans, span => span.Trace == trace && span.Name == "wait for holder");
@@ -52,8 +66,11 @@ public sealed class TraceTests(MeasuredService service)
         await Eventually.TrueAsync("its wait has ended", () => Has("acquire", "wait for holder") && Has("acquire", "queued"));
         Assert.True(service.Receiver.Has("/v1/traces", "db.system.name"));
 
-        bool Has(string parent, string name) => service.Receiver.Spans is var spans
-            && spans.Any(span => span.Trace == trace && span.Name == name && spans.Any(above => above.Id == span.Parent && above.Name == parent));
+        bool Has(string parent, string name) =>
+            service.Receiver.Spans is var spans
+            && spans.Any(span =>
+                span.Trace == trace && span.Name == name && spans.Any(above => above.Id == span.Parent && above.Name == parent)
+            );
     }
 
     [Fact]
@@ -68,7 +85,10 @@ public sealed class TraceTests(MeasuredService service)
         await client.AskAsync($$$"""{"post":"/v1/counters/traced/increment","headers":{"traceparent":"00-{{{trace}}}-{{{caller}}}-01"}}""");
 
         await Eventually.TrueAsync("the trace has come", () =>
-            service.Receiver.Spans.Any(span => span.Trace == trace && span.Parent == caller && span.Name == "POST /v1/counters/{name}/increment"));
+            service.Receiver.Spans.Any(span =>
+                span.Trace == trace && span.Parent == caller && span.Name == "POST /v1/counters/{name}/increment"
+            )
+        );
         Assert.DoesNotContain(service.Receiver.Spans, span => span.Trace == opened);
     }
 
@@ -78,7 +98,11 @@ public sealed class TraceTests(MeasuredService service)
         string trace = ActivityTraceId.CreateRandom().ToHexString();
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(service.Address, "/mcp"))
         {
-            Content = new StringContent("""{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"increment_counter","arguments":{"name":"traced"}}}""", null, "application/json"),
+            Content = new StringContent(
+                """{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"increment_counter","arguments":{"name":"traced"}}}""",
+                null,
+                "application/json"
+            ),
         };
         request.Headers.Add("Accept", "application/json, text/event-stream");
         request.Headers.Add("traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom().ToHexString()}-01");
@@ -86,8 +110,13 @@ public sealed class TraceTests(MeasuredService service)
 
         Assert.Contains("\"value\":", await (await client.SendAsync(request)).Content.ReadAsStringAsync(), StringComparison.Ordinal);
 
-        await Eventually.TrueAsync("the trace has come", () => service.Receiver.Spans.Any(call => call.Trace == trace && call.Name == "POST /mcp"
-            && service.Receiver.Spans.Any(span => span.Parent == call.Id && span.Name == "POST /v1/counters/{name}/increment")));
+        await Eventually.TrueAsync("the trace has come", () =>
+            service.Receiver.Spans.Any(call =>
+                call.Trace == trace
+                && call.Name == "POST /mcp"
+                && service.Receiver.Spans.Any(span => span.Parent == call.Id && span.Name == "POST /v1/counters/{name}/increment")
+            )
+        );
     }
 
     [Fact]
@@ -102,7 +131,8 @@ public sealed class TraceTests(MeasuredService service)
         (await service.Caller.PostAsync("/v1/locks/secret/release", $$"""{"leaseId":"{{lease}}"}""", header)).Expect(204);
 
         await Eventually.TrueAsync("all five requests have come", () =>
-            service.Receiver.Spans.Count(span => span.Trace == trace && span.Name.Split(' ')[0] is "GET" or "POST" or "PUT") >= 5);
+            service.Receiver.Spans.Count(span => span.Trace == trace && span.Name.Split(' ')[0] is "GET" or "POST" or "PUT") >= 5
+        );
 
         foreach (string signal in new[] { "/v1/traces", "/v1/metrics", "/v1/logs" })
         {

@@ -35,7 +35,10 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
         Assert.Equal(("""{ "serial":3 }""", "application/json; charset=utf-8"), (read.Body, read.Headers["Content-Type"]));
         // What one lock wrote on its way is not kept.
         JsonArray versions = (await fixture.Caller.GetAsync($"{Config}/history")).Expect(200).Json["items"]!.AsArray();
-        Assert.Equal(["3 ann@pc lock b", "2 ann@pc lock a"], versions.Select(one => $"{one!["version"]} {one["modifiedBy"]} {one["comment"]}"));
+        Assert.Equal(
+            ["3 ann@pc lock b", "2 ann@pc lock a"],
+            versions.Select(one => $"{one!["version"]} {one["modifiedBy"]} {one["comment"]}")
+        );
         Assert.Equal("""{ "serial":2 }""", (await fixture.Caller.GetAsync($"{Config}?version=2")).Expect(200).Body);
         (await fixture.Caller.SendAsync(HttpMethod.Delete, Path, null)).Expect(200);
         (await fixture.Caller.SendAsync(HttpMethod.Delete, Path, null)).Expect(200);
@@ -172,10 +175,17 @@ public sealed class TerraformEndpointTests(ServiceFixture fixture)
         }
 
         (await fixture.Caller.SendAsync(s_lock, Path, """{"Who":"ann"}""")).ExpectProblem(400, "invalid-request").ExpectErrors("ID");
-        (await fixture.Caller.SendAsync(s_lock, Path, """{"ID":"a","Who":"a\nb"}""")).ExpectProblem(400, "invalid-request").ExpectErrors("Who");
-        (await fixture.Caller.SendAsync(s_lock, Path, $$"""{"ID":"a","Info":"{{new string('x', 4096)}}"}""")).ExpectProblem(413, "too-large");
+        (await fixture.Caller.SendAsync(s_lock, Path, """{"ID":"a","Who":"a\nb"}"""))
+            .ExpectProblem(400, "invalid-request")
+            .ExpectErrors("Who");
+        (await fixture.Caller.SendAsync(s_lock, Path, $$"""{"ID":"a","Info":"{{new string('x', 4096)}}"}""")).ExpectProblem(
+            413,
+            "too-large"
+        );
         (await fixture.Caller.PostAsync($"{Path}?workspace=test", "{}")).ExpectProblem(400, "invalid-request").ExpectErrors("workspace");
-        (await fixture.Caller.PostAsync($"/terraform/{new string('x', 191)}", "{}")).ExpectProblem(400, "invalid-request").ExpectErrors("name");
+        (await fixture.Caller.PostAsync($"/terraform/{new string('x', 191)}", "{}"))
+            .ExpectProblem(400, "invalid-request")
+            .ExpectErrors("name");
         (await fixture.Caller.PostAsync(Path, new string(' ', (32 * 1024 * 1024) + 1))).ExpectProblem(413, "too-large");
     }
 

@@ -12,8 +12,7 @@ namespace LockService.Api.Tests.Terraform;
 public sealed class TerraformProgramTests(KeyedService service) : IDisposable
 {
     /// <summary>Its resource needs no provider that would have to be fetched.</summary>
-    private const string Configuration =
-        """
+    private const string Configuration = """
         terraform {
           backend "http" {}
         }
@@ -30,8 +29,10 @@ public sealed class TerraformProgramTests(KeyedService service) : IDisposable
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockservice-terraform-");
 
-    private static IEnumerable<string> InstalledPrograms => s_programs
-        .Where(program => Environment.GetEnvironmentVariable("PATH")!.Split(':').Any(folder => File.Exists(Path.Combine(folder, program))));
+    private static IEnumerable<string> InstalledPrograms =>
+        s_programs.Where(program =>
+            Environment.GetEnvironmentVariable("PATH")!.Split(':').Any(folder => File.Exists(Path.Combine(folder, program)))
+        );
 
     public void Dispose() => _directory.Delete(recursive: true);
 
@@ -40,19 +41,29 @@ public sealed class TerraformProgramTests(KeyedService service) : IDisposable
     {
         TestKey key = (await service.AddAsync(("ci", ["use locks/terraform:ci.*", "use config/terraform:ci.*"])))[0];
         var caller = new Caller(service.Process.Http, PasswordHeader(key.Text));
-        (string, string) token = PasswordHeader(service.Issuer.HeaderFor("ada", TimeSpan.FromMinutes(10), "read:config/terraform:*").Value.Split(' ')[1]);
+        (string, string) token = PasswordHeader(
+            service.Issuer.HeaderFor("ada", TimeSpan.FromMinutes(10), "read:config/terraform:*").Value.Split(' ')[1]
+        );
         string path = $"/terraform/ci.{Guid.NewGuid():n}";
 
         (await caller.SendAsync(new HttpMethod("LOCK"), path, StateLocks.Describe("a"))).Expect(200);
         (await caller.PostAsync($"{path}?ID=a", "{}")).Expect(200);
         (await service.Nobody.GetAsync(path, token)).Expect(200);
 
-        Assert.Equal("use config/terraform:shop", (await caller.PostAsync("/terraform/shop", "{}")).ExpectProblem(403, "forbidden").Text("missing"));
+        Assert.Equal(
+            "use config/terraform:shop",
+            (await caller.PostAsync("/terraform/shop", "{}")).ExpectProblem(403, "forbidden").Text("missing")
+        );
         Answer forced = await caller.SendAsync(new HttpMethod("UNLOCK"), path, "");
         Assert.Equal($"admin locks/terraform:{path.Split('/')[2]}", forced.ExpectProblem(403, "forbidden").Text("missing"));
         Caller admin = await service.AddAsync("admin-of-ci", "admin locks/terraform:ci.*");
-        JsonArray told = (await admin.GetAsync($"/v1/audit?kind=locks&name=terraform:{path.Split('/')[2]}")).Expect(200).Json["items"]!.AsArray();
-        Assert.Equal(["ci UNLOCK 403", "ci POST 200", "ci LOCK 200"], told.Select(item => $"{item!["principal"]} {item["method"]} {item["status"]}"));
+        JsonArray told = (await admin.GetAsync($"/v1/audit?kind=locks&name=terraform:{path.Split('/')[2]}")).Expect(200).Json[
+            "items"
+        ]!.AsArray();
+        Assert.Equal(
+            ["ci UNLOCK 403", "ci POST 200", "ci LOCK 200"],
+            told.Select(item => $"{item!["principal"]} {item["method"]} {item["status"]}")
+        );
         (await service.Nobody.GetAsync(path, PasswordHeader("wrong"))).ExpectProblem(401, "unauthenticated");
         (await service.Nobody.GetAsync(path, ("Authorization", "Basic ???"))).ExpectProblem(401, "unauthenticated");
     }
@@ -107,7 +118,8 @@ public sealed class TerraformProgramTests(KeyedService service) : IDisposable
         }
     }
 
-    private static (string, string) PasswordHeader(string key) => ("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"ci:{key}"))}");
+    private static (string, string) PasswordHeader(string key) =>
+        ("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"ci:{key}"))}");
 
     private static string Succeeds((int Exit, string Output) run)
     {
@@ -128,7 +140,9 @@ public sealed class TerraformProgramTests(KeyedService service) : IDisposable
     {
         var start = new ProcessStartInfo(program, [.. arguments, .. arguments[0] == "state" ? (string[])[] : ["-no-color"]])
         {
-            WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true,
+            WorkingDirectory = folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         };
         foreach (string variable in new[] { "TF_HTTP_ADDRESS", "TF_HTTP_LOCK_ADDRESS", "TF_HTTP_UNLOCK_ADDRESS" })
         {

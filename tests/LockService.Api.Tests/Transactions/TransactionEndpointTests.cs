@@ -13,7 +13,8 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     {
         string lease = (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire", """{"ttlMs":60000}""")).Expect(200).Text("leaseId");
 
-        Answer done = await RunAsync($$"""
+        Answer done = await RunAsync(
+            $$"""
             { "if": [{ "lease": "{{lease}}" }, { "counter": "{{_name}}", "equals": 1 }, { "config": "{{_name}}", "etag": null }],
               "then": [],
               "else": [
@@ -21,7 +22,8 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
                 { "enqueue": { "queue": "{{_name}}", "body": { "a": 1 } } }, { "putConfig": { "key": "{{_name}}", "value": [1] } },
                 { "read": { "config": "{{_name}}" } }, { "read": { "counter": "{{_name}}-none" } }, { "pass": { "resource": "{{_name}}", "fencingToken": 3 } },
                 { "deleteConfig": { "key": "{{_name}}" } }, { "release": { "leaseId": "{{lease}}" } } ] }
-            """);
+            """
+        );
 
         Assert.False((bool)done.Expect(200).Json["succeeded"]!);
         var results = done.Json["results"]!.AsArray();
@@ -46,7 +48,8 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     public async Task A_refusal_has_its_own_code_and_an_index_and_undoes_all(string refused, int status, string code)
     {
         Answer answer = await RunAsync(
-            $$"""{ "then": [{ "increment": { "counter": "{{_name}}.first" } }, {{refused.Replace("NAME", _name, StringComparison.Ordinal)}}] }""");
+            $$"""{ "then": [{ "increment": { "counter": "{{_name}}.first" } }, {{refused.Replace("NAME", _name, StringComparison.Ordinal)}}] }"""
+        );
 
         answer.ExpectProblem(status, code);
         Assert.Equal(1, answer.Number("index"));
@@ -65,7 +68,10 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
         Answer first = (await fixture.Caller.PostAsync("/v1/transactions", body, ("Idempotency-Key", _name))).Expect(200);
         Answer second = (await fixture.Caller.PostAsync("/v1/transactions", body, ("Idempotency-Key", _name))).Expect(200);
 
-        Assert.Equal((2, "as it was"), (first.Json["results"]![1]!["messageIds"]!.AsArray().Count, (string)first.Json["results"]![2]!["value"]!));
+        Assert.Equal(
+            (2, "as it was"),
+            (first.Json["results"]![1]!["messageIds"]!.AsArray().Count, (string)first.Json["results"]![2]!["value"]!)
+        );
         Assert.Equal(first.Body, second.Body);
         Assert.Equal("true", second.Headers["Idempotency-Replayed"]);
         Assert.Equal(1, (await fixture.Caller.GetAsync($"/v1/counters/{_name}")).Expect(200).Number("value"));
@@ -76,7 +82,9 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     {
         (await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire", """{"owner":"me"}""")).Expect(200);
 
-        Answer seen = (await RunAsync($$"""{ "then": [{ "read": { "lock": "{{_name}}" } }, { "read": { "counter": "{{_name}}" } }] }""")).Expect(200);
+        Answer seen = (
+            await RunAsync($$"""{ "then": [{ "read": { "lock": "{{_name}}" } }, { "read": { "counter": "{{_name}}" } }] }""")
+        ).Expect(200);
 
         Assert.Equal("me", (string)seen.Json["results"]![0]!["holders"]![0]!["owner"]!);
         Assert.Null(seen.Json["results"]![1]);
@@ -123,7 +131,8 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
         Answer refused = await fixture.Caller.PostAsync(
             "/v1/transactions",
             $$"""{ "then": [{ "read": { "config": "{{_name}}" } }, { "putConfig": { "key": "{{_name}}", "value": {{large}} } }] }""",
-            ("Idempotency-Key", _name));
+            ("Idempotency-Key", _name)
+        );
 
         refused.ExpectProblem(413, "too-large");
         Assert.Equal(1, refused.Number("index"));
@@ -133,7 +142,8 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     public async Task What_is_too_large_to_be_answered_again_is_not_read_under_a_key()
     {
         (await fixture.Caller.SendAsync(HttpMethod.Put, $"/v1/config/{_name}", $"\"{new string('x', 400_000)}\"")).Expect(201);
-        string body = $$"""{ "then": [{ "increment": { "counter": "{{_name}}" } }, { "read": { "config": "{{_name}}" } }, { "read": { "config": "{{_name}}" } }] }""";
+        string body =
+            $$"""{ "then": [{ "increment": { "counter": "{{_name}}" } }, { "read": { "config": "{{_name}}" } }, { "read": { "config": "{{_name}}" } }] }""";
 
         Answer refused = await fixture.Caller.PostAsync("/v1/transactions", body, ("Idempotency-Key", _name));
 
@@ -147,7 +157,10 @@ public sealed class TransactionEndpointTests(ServiceFixture fixture)
     {
         string operation = $$"""{ "increment": { "counter": "{{_name}}" } }""";
 
-        (await RunAsync($$"""{ "then": [{{string.Join(',', Enumerable.Repeat(operation, 101))}}] }""")).ExpectProblem(400, "invalid-request");
+        (await RunAsync($$"""{ "then": [{{string.Join(',', Enumerable.Repeat(operation, 101))}}] }""")).ExpectProblem(
+            400,
+            "invalid-request"
+        );
         Answer full = (await RunAsync($$"""{ "then": [{{string.Join(',', Enumerable.Repeat(operation, 100))}}] }""")).Expect(200);
         Assert.Equal(100, (int)full.Json["results"]![99]!["value"]!);
     }

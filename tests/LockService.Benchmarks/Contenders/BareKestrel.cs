@@ -40,8 +40,8 @@ internal static class BareKestrel
     }
 
     /// <summary>Starts it as a process of its own, with the same garbage collector as the service.</summary>
-    internal static Task<LoadProcess> StartAsync(Uri address) => LoadProcess.StartAsync(
-        new ProcessStartInfo(Environment.ProcessPath!, ["bare-kestrel", address.ToString()]));
+    internal static Task<LoadProcess> StartAsync(Uri address) =>
+        LoadProcess.StartAsync(new ProcessStartInfo(Environment.ProcessPath!, ["bare-kestrel", address.ToString()]));
 
     internal static Uri NewAddress() => new($"http://127.0.0.1:{FreePort.Next()}");
 
@@ -54,15 +54,18 @@ internal static class BareKestrel
     private static Ok<LeaseReply> Acquire(string name, AcquireRequest request)
     {
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
-        return TypedResults.Ok(new LeaseReply(
-            name,
-            $"Ks1VqA0ch8P4pXJm2Zk3FQAAAAAA.{name}",
-            Interlocked.Increment(ref s_last),
-            request.Mode,
-            "127.0.0.1",
-            request.TtlMs,
-            0,
-            now,
-            now.AddMilliseconds(request.TtlMs)));
+        return TypedResults.Ok(
+            new LeaseReply(
+                name,
+                $"Ks1VqA0ch8P4pXJm2Zk3FQAAAAAA.{name}",
+                Interlocked.Increment(ref s_last),
+                request.Mode,
+                "127.0.0.1",
+                request.TtlMs,
+                0,
+                now,
+                now.AddMilliseconds(request.TtlMs)
+            )
+        );
     }
 }

@@ -12,9 +12,7 @@ internal sealed class BestThreadCount(string name, LoadProcess program, string o
     public async Task<Figure> RunAsync(TimeSpan duration) => await (_best ??= await FindAsync(duration)).RunAsync(duration);
 
     /// <summary>The program serves other rows too.</summary>
-    public void Dispose()
-    {
-    }
+    public void Dispose() { }
 
     private async Task<ClientContender> FindAsync(TimeSpan duration)
     {

@@ -18,7 +18,5 @@ internal sealed class ClientContender(string name, LoadProcess program, string o
     }
 
     /// <summary>The program serves other rows too.</summary>
-    public void Dispose()
-    {
-    }
+    public void Dispose() { }
 }

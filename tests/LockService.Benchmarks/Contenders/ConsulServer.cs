@@ -18,8 +18,19 @@ internal sealed class ConsulServer(WatchedProcess process, Uri address) : IDispo
         string fetched = Repository.File("artifacts/consul/bin/consul");
         int port = FreePort.Next();
         WatchedProcess process = await WatchedProcess.StartAsync(
-            File.Exists(fetched) ? fetched : "consul", "agent", "-server", "-bootstrap", "-data-dir=data", "-bind=127.0.0.1", "-hcl=disable_update_check=true", "-dns-port=-1",
-            "-serf-wan-port=-1", $"-http-port={port}", $"-serf-lan-port={FreePort.Next()}", $"-server-port={FreePort.Next()}");
+            File.Exists(fetched) ? fetched : "consul",
+            "agent",
+            "-server",
+            "-bootstrap",
+            "-data-dir=data",
+            "-bind=127.0.0.1",
+            "-hcl=disable_update_check=true",
+            "-dns-port=-1",
+            "-serf-wan-port=-1",
+            $"-http-port={port}",
+            $"-serf-lan-port={FreePort.Next()}",
+            $"-server-port={FreePort.Next()}"
+        );
         return new ConsulServer(process, new Uri($"http://127.0.0.1:{port}"));
     }
 

@@ -28,9 +28,22 @@ internal sealed class EtcdServer : IDisposable
         string members = $"http://127.0.0.1:{FreePort.Next()}";
         var etcd = new EtcdServer(
             await WatchedProcess.StartAsync(
-                "etcd", "--data-dir", "data", "--listen-client-urls", clients, "--advertise-client-urls", clients,
-                "--listen-peer-urls", members, "--initial-advertise-peer-urls", members, "--initial-cluster", $"default={members}"),
-            new Uri(clients));
+                "etcd",
+                "--data-dir",
+                "data",
+                "--listen-client-urls",
+                clients,
+                "--advertise-client-urls",
+                clients,
+                "--listen-peer-urls",
+                members,
+                "--initial-advertise-peer-urls",
+                members,
+                "--initial-cluster",
+                $"default={members}"
+            ),
+            new Uri(clients)
+        );
         await Eventually.TrueAsync("etcd answers", etcd.IsHealthyAsync, TimeSpan.FromSeconds(30));
         return etcd;
     }

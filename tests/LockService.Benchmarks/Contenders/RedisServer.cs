@@ -15,7 +15,18 @@ internal sealed class RedisServer(WatchedProcess process, int port) : IDisposabl
     {
         int port = FreePort.Next();
         WatchedProcess process = await WatchedProcess.StartAsync(
-            "redis-server", "--port", $"{port}", "--bind", "127.0.0.1", "--appendonly", "yes", "--appendfsync", "always", "--save", "");
+            "redis-server",
+            "--port",
+            $"{port}",
+            "--bind",
+            "127.0.0.1",
+            "--appendonly",
+            "yes",
+            "--appendfsync",
+            "always",
+            "--save",
+            ""
+        );
         await Eventually.TrueAsync("Redis listens", () => IsListening(port), TimeSpan.FromSeconds(30));
         return new RedisServer(process, port);
     }

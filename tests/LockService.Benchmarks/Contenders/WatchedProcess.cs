@@ -9,8 +9,7 @@ namespace LockService.Benchmarks.Contenders;
 /// </summary>
 internal sealed class WatchedProcess : IDisposable
 {
-    private const string Watchdog =
-        """
+    private const string Watchdog = """
         directory=$1; shift
         cd "$directory"
         "$@" </dev/null >log 2>&1 &
@@ -31,7 +30,12 @@ internal sealed class WatchedProcess : IDisposable
     {
         string directory = Directory.CreateTempSubdirectory("lockservice-peer-").FullName;
         Process watchdog = Process.Start(
-            new ProcessStartInfo("sh", ["-c", Watchdog, "watchdog", directory, .. command]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+            new ProcessStartInfo("sh", ["-c", Watchdog, "watchdog", directory, .. command])
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
         return new WatchedProcess(watchdog, int.Parse((await watchdog.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture));
     }
 

@@ -5,7 +5,11 @@ namespace LockService.Benchmarks.Conversations;
 /// <summary>Acquires a key of Consul and releases it, in a session that the connection has anyhow.</summary>
 internal sealed class ConsulLockCycle(string name, string session) : Conversation
 {
-    private readonly ReadOnlyMemory<byte>[] _requests = [HttpRequest.Put($"/v1/kv/{name}?acquire={session}", "1"), HttpRequest.Put($"/v1/kv/{name}?release={session}", "1")];
+    private readonly ReadOnlyMemory<byte>[] _requests =
+    [
+        HttpRequest.Put($"/v1/kv/{name}?acquire={session}", "1"),
+        HttpRequest.Put($"/v1/kv/{name}?release={session}", "1"),
+    ];
 
     protected override int Steps => 2;
 

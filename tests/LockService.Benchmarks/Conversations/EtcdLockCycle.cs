@@ -6,7 +6,10 @@ namespace LockService.Benchmarks.Conversations;
 /// <summary>Takes and returns a lock by etcd's lock service, under a lease that the connection has anyhow.</summary>
 internal sealed class EtcdLockCycle(string name, string lease) : Conversation
 {
-    private readonly ReadOnlyMemory<byte> _lock = HttpRequest.Fixed("/v3/lock/lock", $$"""{"name":"{{EtcdServer.Base64(name)}}","lease":"{{lease}}"}""");
+    private readonly ReadOnlyMemory<byte> _lock = HttpRequest.Fixed(
+        "/v3/lock/lock",
+        $$"""{"name":"{{EtcdServer.Base64(name)}}","lease":"{{lease}}"}"""
+    );
     private readonly HttpRequest _unlock = new("/v3/lock/unlock", "{\"key\":\"", "\"}");
     private ReadOnlyMemory<byte> _unlockThis;
 

@@ -9,7 +9,9 @@ namespace LockService.Benchmarks.Conversations;
 internal sealed class LockCycle(string name, int waitMs) : Conversation
 {
     private readonly ReadOnlyMemory<byte> _acquire = HttpRequest.Fixed(
-        $"/v1/locks/{name}/acquire", string.Create(CultureInfo.InvariantCulture, $$"""{"ttlMs":60000,"waitMs":{{waitMs}}}"""));
+        $"/v1/locks/{name}/acquire",
+        string.Create(CultureInfo.InvariantCulture, $$"""{"ttlMs":60000,"waitMs":{{waitMs}}}""")
+    );
 
     private readonly HttpRequest _release = new($"/v1/locks/{name}/release", "{\"leaseId\":\"", "\"}");
     private ReadOnlyMemory<byte> _releaseThis;

@@ -12,12 +12,13 @@ internal sealed class QueueCycle(string name) : Conversation
 
     protected override int Steps => 3;
 
-    protected override ReadOnlyMemory<byte> Request(int step) => step switch
-    {
-        0 => _enqueue,
-        1 => _dequeue,
-        _ => _ackThis,
-    };
+    protected override ReadOnlyMemory<byte> Request(int step) =>
+        step switch
+        {
+            0 => _enqueue,
+            1 => _dequeue,
+            _ => _ackThis,
+        };
 
     protected override bool IsExpected(int step, HttpAnswer answer)
     {
@@ -41,7 +42,9 @@ internal sealed class QueueFilling(string name, int requests) : Conversation
     private const int AtOnce = 100;
 
     private readonly ReadOnlyMemory<byte> _enqueue = HttpRequest.Fixed(
-        $"/v1/queues/{name}/enqueue", "{\"messages\":[" + string.Join(',', Enumerable.Repeat("""{"body":{"n":1}}""", AtOnce)) + "]}");
+        $"/v1/queues/{name}/enqueue",
+        "{\"messages\":[" + string.Join(',', Enumerable.Repeat("""{"body":{"n":1}}""", AtOnce)) + "]}"
+    );
 
     /// <summary>Conversations that together enqueue so many messages in one cycle each.</summary>
     internal static IEnumerable<QueueFilling> Many(string name, int messages, int connections) =>

@@ -32,7 +32,8 @@ internal sealed class Holdings(IReadOnlyList<string> names) : Conversation
     /// <summary>One cycle is the whole share of this connection.</summary>
     protected override int Steps => names.Count;
 
-    protected override ReadOnlyMemory<byte> Request(int step) => HttpRequest.Fixed($"/v1/locks/{names[step]}/acquire", """{"ttlMs":600000}""");
+    protected override ReadOnlyMemory<byte> Request(int step) =>
+        HttpRequest.Fixed($"/v1/locks/{names[step]}/acquire", """{"ttlMs":600000}""");
 
     protected override bool IsExpected(int step, HttpAnswer answer) => answer.Status == 200;
 }

@@ -7,7 +7,10 @@ namespace LockService.Benchmarks.Conversations;
 /// <param name="limit">How many permits it has.</param>
 internal sealed class SemaphoreCycle(string name, int limit) : Conversation
 {
-    private readonly ReadOnlyMemory<byte> _acquire = HttpRequest.Fixed($"/v1/semaphores/{name}/acquire", $$"""{"ttlMs":60000,"limit":{{limit}}}""");
+    private readonly ReadOnlyMemory<byte> _acquire = HttpRequest.Fixed(
+        $"/v1/semaphores/{name}/acquire",
+        $$"""{"ttlMs":60000,"limit":{{limit}}}"""
+    );
     private readonly HttpRequest _release = new($"/v1/semaphores/{name}/release", "{\"leaseId\":\"", "\"}");
     private ReadOnlyMemory<byte> _releaseThis;
 

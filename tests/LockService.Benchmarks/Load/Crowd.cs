@@ -42,7 +42,8 @@ internal sealed class Crowd : IDisposable
                 count = await inLine();
                 return count >= _waiting.Count;
             },
-            TimeSpan.FromSeconds(60));
+            TimeSpan.FromSeconds(60)
+        );
         return count;
     }
 

@@ -19,14 +19,15 @@ internal readonly record struct Figure
     internal double LoadMicroseconds { get; init; }
 
     /// <summary>The median of each figure, and the sum of the errors.</summary>
-    internal static Figure Median(IReadOnlyCollection<Figure> rounds) => new()
-    {
-        PerSecond = Middle(rounds.Select(round => round.PerSecond)),
-        Errors = rounds.Sum(round => round.Errors),
-        FirstError = rounds.Select(round => round.FirstError).FirstOrDefault(error => error is not null),
-        ServerMicroseconds = Middle(rounds.Select(round => round.ServerMicroseconds)),
-        LoadMicroseconds = Middle(rounds.Select(round => round.LoadMicroseconds)),
-    };
+    internal static Figure Median(IReadOnlyCollection<Figure> rounds) =>
+        new()
+        {
+            PerSecond = Middle(rounds.Select(round => round.PerSecond)),
+            Errors = rounds.Sum(round => round.Errors),
+            FirstError = rounds.Select(round => round.FirstError).FirstOrDefault(error => error is not null),
+            ServerMicroseconds = Middle(rounds.Select(round => round.ServerMicroseconds)),
+            LoadMicroseconds = Middle(rounds.Select(round => round.LoadMicroseconds)),
+        };
 
     private static double Middle(IEnumerable<double> values)
     {

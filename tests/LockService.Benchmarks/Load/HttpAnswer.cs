@@ -92,5 +92,7 @@ internal readonly ref struct HttpAnswer
     }
 
     private static int Number(ReadOnlySpan<byte> digits) =>
-        Utf8Parser.TryParse(digits, out int value, out _) ? value : throw new InvalidDataException("A number of the answer's head cannot be read.");
+        Utf8Parser.TryParse(digits, out int value, out _)
+            ? value
+            : throw new InvalidDataException("A number of the answer's head cannot be read.");
 }

@@ -23,7 +23,12 @@ internal sealed class HttpLoad : IDisposable
     {
         _meter = new LoadMeter(conversations, serverProcesses);
         _conversations = conversations;
-        _connections = [.. conversations.Select((_, i) => servers[i % servers.Count]).Select(uri => new HttpConnection(new IPEndPoint(IPAddress.Loopback, uri.Port)))];
+        _connections =
+        [
+            .. conversations
+                .Select((_, i) => servers[i % servers.Count])
+                .Select(uri => new HttpConnection(new IPEndPoint(IPAddress.Loopback, uri.Port))),
+        ];
         for (int i = 0; i < _connections.Length; i++)
         {
             _connections[i].WatchWith(_epoll, i);
@@ -48,7 +53,9 @@ internal sealed class HttpLoad : IDisposable
             after ??= elapsed >= duration ? _meter.Now() : null;
             if (elapsed > duration + s_patience)
             {
-                throw new TimeoutException($"{talking} conversations have not come to rest; the first error was {_meter.Between(before, _meter.Now()).FirstError ?? "none"}.");
+                throw new TimeoutException(
+                    $"{talking} conversations have not come to rest; the first error was {_meter.Between(before, _meter.Now()).FirstError ?? "none"}."
+                );
             }
 
             for (int i = 0; i < ready; i++)

@@ -29,9 +29,13 @@ internal sealed class HttpRequest
             : Encoding.ASCII.GetBytes($"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n");
 
     /// <summary>The bytes of a PUT of JSON that is always the same.</summary>
-    internal static ReadOnlyMemory<byte> Put(string path, string json) => Encoding.UTF8.GetBytes(string.Create(
-        CultureInfo.InvariantCulture,
-        $"PUT {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: {Encoding.UTF8.GetByteCount(json)}\r\n\r\n{json}"));
+    internal static ReadOnlyMemory<byte> Put(string path, string json) =>
+        Encoding.UTF8.GetBytes(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"PUT {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: {Encoding.UTF8.GetByteCount(json)}\r\n\r\n{json}"
+            )
+        );
 
     /// <summary>The bytes of a GET.</summary>
     /// <param name="path">The path.</param>

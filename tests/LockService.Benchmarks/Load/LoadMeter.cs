@@ -5,13 +5,15 @@ namespace LockService.Benchmarks.Load;
 /// <param name="serverProcesses">Whose CPU time is measured.</param>
 internal sealed class LoadMeter(IReadOnlyList<Conversation> conversations, IReadOnlyList<int> serverProcesses)
 {
-    internal Moment Now() => new(
-        TimeProvider.System.GetTimestamp(),
-        conversations.Sum(conversation => conversation.Cycles),
-        conversations.Sum(conversation => conversation.Requests),
-        conversations.Sum(conversation => conversation.Errors),
-        ProcessFigures.CpuTime(serverProcesses),
-        Environment.CpuUsage.TotalTime);
+    internal Moment Now() =>
+        new(
+            TimeProvider.System.GetTimestamp(),
+            conversations.Sum(conversation => conversation.Cycles),
+            conversations.Sum(conversation => conversation.Requests),
+            conversations.Sum(conversation => conversation.Errors),
+            ProcessFigures.CpuTime(serverProcesses),
+            Environment.CpuUsage.TotalTime
+        );
 
     internal Figure Between(Moment before, Moment after)
     {

@@ -22,7 +22,10 @@ internal static class ProcessFigures
     /// <summary>What a Java process's heap holds in MiB, after a collection of everything that nobody needs.</summary>
     internal static double LiveJavaHeapMiB(int process)
     {
-        var start = new ProcessStartInfo("jcmd", [process.ToString(CultureInfo.InvariantCulture), "GC.class_histogram"]) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("jcmd", [process.ToString(CultureInfo.InvariantCulture), "GC.class_histogram"])
+        {
+            RedirectStandardOutput = true,
+        };
         using Process histogram = Process.Start(start)!;
         string text = histogram.StandardOutput.ReadToEnd();
         histogram.WaitForExit();

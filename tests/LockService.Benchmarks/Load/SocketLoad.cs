@@ -62,9 +62,12 @@ internal sealed class SocketLoad
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         socket.Connect(new IPEndPoint(IPAddress.Loopback, _server.Port));
-        socket.Send(Encoding.ASCII.GetBytes(
-            "GET /v1/socket HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-            + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: lockservice.v1\r\n\r\n"));
+        socket.Send(
+            Encoding.ASCII.GetBytes(
+                "GET /v1/socket HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+                    + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Protocol: lockservice.v1\r\n\r\n"
+            )
+        );
         int length = socket.Receive(_buffer);
         _received = 0;
         return _buffer.AsSpan(0, length).StartsWith("HTTP/1.1 101"u8)
@@ -134,7 +137,22 @@ internal sealed class SocketLoad
     private static bool TryReadFrame(ReadOnlySpan<byte> bytes, out Range payload, out int length)
     {
         (payload, length) = (default, 0);
-        if (bytes.Length < 10 && (bytes.Length < 2 || bytes.Length < 2 + (bytes[1] switch { 126 => 2, 127 => 8, _ => 0 })))
+        if (
+            bytes.Length < 10
+            && (
+                bytes.Length < 2
+                || bytes.Length
+                    < 2
+                        + (
+                            bytes[1] switch
+                            {
+                                126 => 2,
+                                127 => 8,
+                                _ => 0,
+                            }
+                        )
+            )
+        )
         {
             return false;
         }

@@ -4,7 +4,27 @@ namespace LockService.Benchmarks.Rows;
 internal static class AllRows
 {
     internal static IReadOnlyList<Row> Table { get; } =
-        [LockRows.Uncontended, LockRows.Inside, LockRows.Alone, LockRows.Hot, LockRows.HotInside, LockRows.VeryHot, SemaphoreRows.Uncontended, CounterRows.Hot, CounterRows.Many, RateLimitRows.Hot, ConfigRows.Writes, ConfigRows.WritesInside, ConfigRows.Reads, TransactionRows.Four, QueueRows.Cycles, QueueRows.Full, LockRows.Renewals, LockRows.Audited, .. SocketRows.All];
+    [
+        LockRows.Uncontended,
+        LockRows.Inside,
+        LockRows.Alone,
+        LockRows.Hot,
+        LockRows.HotInside,
+        LockRows.VeryHot,
+        SemaphoreRows.Uncontended,
+        CounterRows.Hot,
+        CounterRows.Many,
+        RateLimitRows.Hot,
+        ConfigRows.Writes,
+        ConfigRows.WritesInside,
+        ConfigRows.Reads,
+        TransactionRows.Four,
+        QueueRows.Cycles,
+        QueueRows.Full,
+        LockRows.Renewals,
+        LockRows.Audited,
+        .. SocketRows.All,
+    ];
 
     internal static IReadOnlyList<OwnRow> Own { get; } = [MemoryRow.Row, HoldingRow.Row, GroupRow.Row, WatchingRow.Row, StartRow.Row];
 

@@ -28,7 +28,11 @@ internal static class GroupRow
         for (int i = 0; i < Members; i++)
         {
             // One after the other: the service is cold, and all at once would have to wait for the compiler.
-            JsonElement joined = await PostAsync(service.Http, "/v1/groups/workers/join", new { member = string.Create(CultureInfo.InvariantCulture, $"worker-{i}") });
+            JsonElement joined = await PostAsync(
+                service.Http,
+                "/v1/groups/workers/join",
+                new { member = string.Create(CultureInfo.InvariantCulture, $"worker-{i}") }
+            );
             leases[i] = joined.GetProperty("leaseId").GetString()!;
         }
 
@@ -38,9 +42,12 @@ internal static class GroupRow
         (TimeSpan Service, TimeSpan ZooKeeper) after = CpuTimes(site, service);
         double ours = (after.Service - before.Service) / s_measured * 60;
         double theirs = (after.ZooKeeper - before.ZooKeeper) / s_measured * 60;
-        report.Add(string.Create(
-            CultureInfo.InvariantCulture,
-            $"| processor time a minute, a group of {Members} members that renew each second by one request | {ours:F2} s | its ZooKeeper | {theirs:F2} s | {ours / theirs:0.##}x |  |"));
+        report.Add(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"| processor time a minute, a group of {Members} members that renew each second by one request | {ours:F2} s | its ZooKeeper | {theirs:F2} s | {ours / theirs:0.##}x |  |"
+            )
+        );
     }
 
     private static async Task RenewAsync(HttpClient service, string[] leaseIds, TimeSpan time)

@@ -26,7 +26,12 @@ internal static class HoldingRow
     /// <summary>Acquires all the locks.</summary>
     internal static void Fill(Uri service)
     {
-        foreach (string[] names in Enumerable.Range(0, Held).Select(i => string.Create(CultureInfo.InvariantCulture, $"held-{i}")).Chunk(HeldAtOnce))
+        foreach (
+            string[] names in Enumerable
+                .Range(0, Held)
+                .Select(i => string.Create(CultureInfo.InvariantCulture, $"held-{i}"))
+                .Chunk(HeldAtOnce)
+        )
         {
             using var load = new HttpLoad([service], [], [.. names.Chunk(HeldAtOnce / Connections).Select(some => new Holdings(some))]);
             load.RunOnce();
@@ -51,12 +56,18 @@ internal static class HoldingRow
         (TimeSpan Service, TimeSpan ZooKeeper) after = CpuTimes(site, service);
         double ours = (after.Service - before.Service) / s_measured * 60;
         double theirs = (after.ZooKeeper - before.ZooKeeper) / s_measured * 60;
-        report.Add(string.Create(
-            CultureInfo.InvariantCulture,
-            $"| processor time a minute, {Held:N0} locks held and nothing else | {ours:F2} s | its ZooKeeper | {theirs:F2} s | {ours / theirs:0.##}x | {TargetSeconds} |"));
-        report.Add(string.Create(
-            CultureInfo.InvariantCulture,
-            $"| how late a lease ends beside {Held:N0} others, median of {Leases} | {late[Leases / 2]:F0} ms | the latest | {late[^1]:F0} ms |  | {TargetMs} |"));
+        report.Add(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"| processor time a minute, {Held:N0} locks held and nothing else | {ours:F2} s | its ZooKeeper | {theirs:F2} s | {ours / theirs:0.##}x | {TargetSeconds} |"
+            )
+        );
+        report.Add(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"| how late a lease ends beside {Held:N0} others, median of {Leases} | {late[Leases / 2]:F0} ms | the latest | {late[^1]:F0} ms |  | {TargetMs} |"
+            )
+        );
     }
 
     private static (TimeSpan Service, TimeSpan ZooKeeper) CpuTimes(Site site, ServiceProcess service) =>

@@ -63,15 +63,19 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
     /// <param name="conversations">What is said to it.</param>
     /// <param name="name">As the table calls it.</param>
     /// <param name="settings">Settings that the others do not have.</param>
-    internal async Task<IContender> InsideAsync(IEnumerable<Conversation> conversations, string name = "service, embedded store", params string[] settings) =>
-        new HttpContender(name, LoadOf(await InsideAsync(name, settings), conversations));
+    internal async Task<IContender> InsideAsync(
+        IEnumerable<Conversation> conversations,
+        string name = "service, embedded store",
+        params string[] settings
+    ) => new HttpContender(name, LoadOf(await InsideAsync(name, settings), conversations));
 
     /// <summary>Such an instance, asked through a socket.</summary>
     internal async Task<IContender> SocketInsideAsync(IEnumerable<Conversation> conversations) =>
         ThroughSocket((await InsideAsync("service, one socket"))[0], conversations);
 
     /// <summary>The service through a socket.</summary>
-    internal async Task<IContender> SocketAsync(IEnumerable<Conversation> conversations) => ThroughSocket((await ServicesAsync())[0], conversations);
+    internal async Task<IContender> SocketAsync(IEnumerable<Conversation> conversations) =>
+        ThroughSocket((await ServicesAsync())[0], conversations);
 
     /// <param name="name">As the table calls it.</param>
     /// <param name="conversations">One for each connection.</param>
@@ -90,7 +94,12 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
         {
             int port = FreePort.Next();
             _inside.Add(name, services = []);
-            services.Add(await StartServiceAsync("", [$"--LockService:DataDirectory={_directory}/{_inside.Count}", $"--LockService:EmbeddedPort={port}", .. settings]));
+            services.Add(
+                await StartServiceAsync(
+                    "",
+                    [$"--LockService:DataDirectory={_directory}/{_inside.Count}", $"--LockService:EmbeddedPort={port}", .. settings]
+                )
+            );
             while (services.Count < instances)
             {
                 services.Add(await StartServiceAsync($"127.0.0.1:{port}", settings));
@@ -142,17 +151,31 @@ internal sealed class Site(ZooKeeperServer zooKeeper, int instances, string asse
         return new HttpContender("Consul, acquire + release", new HttpLoad([_consul.Address], [_consul.ProcessId], conversations));
     }
 
-    internal async Task<LoadProcess> CuratorAsync() => _curator ??= await JavaProgram.StartAsync(
-        "CuratorLoad", zooKeeper.ConnectString, "curator-client.jar", "curator-framework.jar", "curator-recipes.jar", "guava.jar");
+    internal async Task<LoadProcess> CuratorAsync() =>
+        _curator ??= await JavaProgram.StartAsync(
+            "CuratorLoad",
+            zooKeeper.ConnectString,
+            "curator-client.jar",
+            "curator-framework.jar",
+            "curator-recipes.jar",
+            "guava.jar"
+        );
 
-    internal async Task<LoadProcess> KazooAsync() => _kazoo ??= await LoadProcess.StartAsync(
-        "/usr/bin/python3", Path.Combine(AppContext.BaseDirectory, "python", "kazoo_load.py"), zooKeeper.ConnectString);
+    internal async Task<LoadProcess> KazooAsync() =>
+        _kazoo ??= await LoadProcess.StartAsync(
+            "/usr/bin/python3",
+            Path.Combine(AppContext.BaseDirectory, "python", "kazoo_load.py"),
+            zooKeeper.ConnectString
+        );
 
     private async Task<ServiceProcess> StartServiceAsync(string servers, params string[] settings)
     {
         // Speed is to be measured, not quotas.
         ServiceProcess service = await ServiceProcess.StartAsync(
-            assembly, servers, ["--LockService:MaxConnections=100000", "--LockService:DataMegabytesPerSecond=10000", .. settings]);
+            assembly,
+            servers,
+            ["--LockService:MaxConnections=100000", "--LockService:DataMegabytesPerSecond=10000", .. settings]
+        );
         await service.ReadyAsync();
         return service;
     }

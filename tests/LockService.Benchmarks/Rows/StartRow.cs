@@ -43,7 +43,9 @@ internal static class StartRow
         {
             Add($"| resident memory after the start, embedded store | {ProcessFigures.MemoryMiB(service):F0} MiB | | | | ≤ 90 MB |");
             HoldingRow.Fill(address);
-            Add($"| resident memory with {HoldingRow.Held:N0} held locks, embedded store | {ProcessFigures.MemoryMiB(service):F0} MiB | | | | ≤ 250 MB |");
+            Add(
+                $"| resident memory with {HoldingRow.Held:N0} held locks, embedded store | {ProcessFigures.MemoryMiB(service):F0} MiB | | | | ≤ 250 MB |"
+            );
             return Task.CompletedTask;
         });
         Directory.Delete(clone, recursive: true);
@@ -53,10 +55,16 @@ internal static class StartRow
         async Task CompareWithWarmAsync(string start)
         {
             double first = Measure(address, s_first);
-            await Eventually.TrueAsync("the program for the next start is built", () => File.Exists($"{clone}/artifacts/run-ahead/.built"), s_build);
+            await Eventually.TrueAsync(
+                "the program for the next start is built",
+                () => File.Exists($"{clone}/artifacts/run-ahead/.built"),
+                s_build
+            );
             Measure(address, s_warmUp);
             double warm = Measure(address, s_first);
-            Add($"| lock cycles/s in the first {s_first.TotalSeconds} s after {start} | {first:N0} | service, warm | {warm:N0} | {first / warm:0.##}x | ≥ 0.9x |");
+            Add(
+                $"| lock cycles/s in the first {s_first.TotalSeconds} s after {start} | {first:N0} | service, warm | {warm:N0} | {first / warm:0.##}x | ≥ 0.9x |"
+            );
         }
     }
 
@@ -71,14 +79,22 @@ internal static class StartRow
     /// <summary>Starts the service, has somebody use it who is told its process and how long it took to be ready, and stops it.</summary>
     private static async Task WhileServingAsync(string clone, Uri address, Func<int, TimeSpan, Task> use)
     {
-        var start = new ProcessStartInfo("sh", ["-c", "exec deploy/run.sh > log 2>&1"]) { WorkingDirectory = clone, Environment = { ["ASPNETCORE_URLS"] = $"{address}" } };
+        var start = new ProcessStartInfo("sh", ["-c", "exec deploy/run.sh > log 2>&1"])
+        {
+            WorkingDirectory = clone,
+            Environment = { ["ASPNETCORE_URLS"] = $"{address}" },
+        };
         ServiceProcess.HideTestVariables(start);
         using var http = new HttpClient { BaseAddress = address };
         long begun = TimeProvider.System.GetTimestamp();
         using Process script = Process.Start(start)!;
         try
         {
-            await Eventually.TrueAsync("the service is ready", () => script.HasExited ? throw new InvalidOperationException(File.ReadAllText($"{clone}/log")) : IsReadyAsync(http), s_build);
+            await Eventually.TrueAsync(
+                "the service is ready",
+                () => script.HasExited ? throw new InvalidOperationException(File.ReadAllText($"{clone}/log")) : IsReadyAsync(http),
+                s_build
+            );
             TimeSpan ready = TimeProvider.System.GetElapsedTime(begun);
             string oldestChild = File.ReadAllText($"/proc/{script.Id}/task/{script.Id}/children").Split(' ')[0];
             await use(int.Parse(oldestChild, CultureInfo.InvariantCulture), ready);

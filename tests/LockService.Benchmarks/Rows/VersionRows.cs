@@ -21,11 +21,15 @@ internal static class VersionRows
         ("alone-embedded", "lock cycles/s of one caller, embedded store", site => site.InsideAsync([new LockCycle("alone", 0)])),
         ("handover", "hand-overs/s of one lock, 16 waiters", site => site.ServiceAsync(LockRows.Contending(16))),
         ("handover-embedded", "hand-overs/s of one lock, 16 waiters, embedded store", site => site.InsideAsync(LockRows.Contending(16))),
-        ("handover-many", "hand-overs/s of 16 locks, 4 waiters each", site => site.ServiceAsync(Each(i => new LockCycle($"shared-{i / 4}", 60_000)))),
+        ("handover-many", "hand-overs/s of 16 locks, 4 waiters each", site =>
+            site.ServiceAsync(Each(i => new LockCycle($"shared-{i / 4}", 60_000)))
+        ),
         ("semaphores", "semaphore cycles/s", site => site.ServiceAsync(Each(i => new SemaphoreCycle($"own-{i}", limit: 5)))),
         ("renew", "renewals/s", site => site.ServiceAsync(Each(i => new Renewals($"renewed-{i}")))),
         ("counter", "increments/s of one counter", site => site.ServiceAsync(SocketRows.OneCounter())),
-        ("counter-many", "increments/s of 16 counters, 4 callers each", site => site.ServiceAsync(Each(i => new Increments([$"shared-{i / 4}"])))),
+        ("counter-many", "increments/s of 16 counters, 4 callers each", site =>
+            site.ServiceAsync(Each(i => new Increments([$"shared-{i / 4}"])))
+        ),
         ("config", "configuration writes/s", site => site.ServiceAsync(Each(ConfigRows.Writing))),
         ("transactions", "transactions/s of four operations", site => site.ServiceAsync(Each(TransactionRows.FourOf))),
         ("queue", "queue cycles/s", site => site.ServiceAsync(QueueRows.Cycling("short"))),
@@ -38,18 +42,24 @@ internal static class VersionRows
     {
         if (keys.FirstOrDefault(key => !s_all.Any(row => row.Key == key)) is { } unknown)
         {
-            throw new ArgumentException($"There is no row '{unknown}' between versions. Rows: {string.Join(", ", s_all.Select(row => row.Key))}.");
+            throw new ArgumentException(
+                $"There is no row '{unknown}' between versions. Rows: {string.Join(", ", s_all.Select(row => row.Key))}."
+            );
         }
 
         return
         [
-            .. s_all.Where(row => keys.Count == 0 || keys.Contains(row.Key)).Select(row => new Row(row.Key, row.Title, async site =>
-            [
-                new(await row.StartAsync(site)),
-                new(await row.StartAsync(await site.OtherVersionAsync(assembly)), Target: Noise) { Name = "the other version" },
-            ])),
+            .. s_all
+                .Where(row => keys.Count == 0 || keys.Contains(row.Key))
+                .Select(row => new Row(row.Key, row.Title, async site =>
+                    [
+                        new(await row.StartAsync(site)),
+                        new(await row.StartAsync(await site.OtherVersionAsync(assembly)), Target: Noise) { Name = "the other version" },
+                    ]
+                )),
         ];
     }
 
-    private static IEnumerable<Conversation> Each(Func<int, Conversation> conversation) => Enumerable.Range(0, Connections).Select(conversation);
+    private static IEnumerable<Conversation> Each(Func<int, Conversation> conversation) =>
+        Enumerable.Range(0, Connections).Select(conversation);
 }

@@ -23,7 +23,10 @@ internal static class WatchingRow
         await using Site site = await Site.StartAsync(instances: 1);
         ServiceProcess service = (await site.ServicesAsync())[0];
         using var epoll = new Epoll();
-        HttpConnection[] watchers = [.. Enumerable.Range(0, Watchers).Select(_ => new HttpConnection(new IPEndPoint(IPAddress.Loopback, service.Address.Port)))];
+        HttpConnection[] watchers =
+        [
+            .. Enumerable.Range(0, Watchers).Select(_ => new HttpConnection(new IPEndPoint(IPAddress.Loopback, service.Address.Port))),
+        ];
         foreach ((int number, HttpConnection watcher) in watchers.Index())
         {
             watcher.WatchWith(epoll, number);
@@ -43,9 +46,12 @@ internal static class WatchingRow
 
         Array.ForEach(watchers, watcher => watcher.Dispose());
         milliseconds.Sort();
-        report.Add(string.Create(
-            CultureInfo.InvariantCulture,
-            $"| from the sending of a change until {Watchers:N0} long polls have it, p99 | {milliseconds[milliseconds.Count * 99 / 100]:F0} ms | the median of them | {milliseconds[milliseconds.Count / 2]:F0} ms |  |  |"));
+        report.Add(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"| from the sending of a change until {Watchers:N0} long polls have it, p99 | {milliseconds[milliseconds.Count * 99 / 100]:F0} ms | the median of them | {milliseconds[milliseconds.Count / 2]:F0} ms |  |  |"
+            )
+        );
     }
 
     /// <summary>After how many milliseconds each had the change.</summary>
@@ -60,9 +66,11 @@ internal static class WatchingRow
                 if (watchers[epoll.Number(i)].TryReceive(out HttpAnswer answer))
                 {
                     string body = Encoding.UTF8.GetString(answer.Body);
-                    milliseconds.Add(body == change.ToString(CultureInfo.InvariantCulture)
-                        ? TimeProvider.System.GetElapsedTime(start).TotalMilliseconds
-                        : throw new InvalidOperationException($"A watcher of change {change} was told {answer.Status} {body}"));
+                    milliseconds.Add(
+                        body == change.ToString(CultureInfo.InvariantCulture)
+                            ? TimeProvider.System.GetElapsedTime(start).TotalMilliseconds
+                            : throw new InvalidOperationException($"A watcher of change {change} was told {answer.Status} {body}")
+                    );
                 }
             }
         }

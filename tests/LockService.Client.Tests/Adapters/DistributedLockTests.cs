@@ -72,8 +72,14 @@ public sealed class DistributedLockTests : IAsyncLifetime
     {
         IDistributedLock one = _locks.CreateLock("wrong");
 
-        Assert.Throws<ArgumentOutOfRangeException>(() => { _ = one.AcquireAsync(TimeSpan.FromSeconds(seconds)).AsTask(); });
-        Assert.Throws<ArgumentOutOfRangeException>(() => { _ = one.TryAcquireAsync(TimeSpan.FromSeconds(seconds)).AsTask(); });
+        Assert.Throws<ArgumentOutOfRangeException>(() =>
+        {
+            _ = one.AcquireAsync(TimeSpan.FromSeconds(seconds)).AsTask();
+        });
+        Assert.Throws<ArgumentOutOfRangeException>(() =>
+        {
+            _ = one.TryAcquireAsync(TimeSpan.FromSeconds(seconds)).AsTask();
+        });
         Assert.Throws<ArgumentOutOfRangeException>(() => one.Acquire(TimeSpan.FromSeconds(seconds)));
     }
 
@@ -125,15 +131,19 @@ public sealed class DistributedLockTests : IAsyncLifetime
         int inside = 0;
         int most = 0;
 
-        await Task.WhenAll(Enumerable.Range(0, 50).Select(async _ =>
-        {
-            await using (await _locks.CreateLock("crowd").AcquireAsync())
-            {
-                most = Math.Max(most, Interlocked.Increment(ref inside));
-                await Task.Yield();
-                Interlocked.Decrement(ref inside);
-            }
-        }));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 50)
+                .Select(async _ =>
+                {
+                    await using (await _locks.CreateLock("crowd").AcquireAsync())
+                    {
+                        most = Math.Max(most, Interlocked.Increment(ref inside));
+                        await Task.Yield();
+                        Interlocked.Decrement(ref inside);
+                    }
+                })
+        );
 
         Assert.Equal(1, most);
     }
@@ -141,9 +151,23 @@ public sealed class DistributedLockTests : IAsyncLifetime
     [Fact]
     public async Task Any_name_will_do_and_different_names_are_different_locks()
     {
-        string[] names = ["", "Upper", "upper", new string('a', 1000), new string('a', 999) + "A", new string('ä', 1000), @"\\//", "ä ö", "..", "a/b"];
+        string[] names =
+        [
+            "",
+            "Upper",
+            "upper",
+            new string('a', 1000),
+            new string('a', 999) + "A",
+            new string('ä', 1000),
+            @"\\//",
+            "ä ö",
+            "..",
+            "a/b",
+        ];
 
-        IDistributedSynchronizationHandle?[] held = await Task.WhenAll(names.Select(name => _locks.CreateLock(name).TryAcquireAsync().AsTask()));
+        IDistributedSynchronizationHandle?[] held = await Task.WhenAll(
+            names.Select(name => _locks.CreateLock(name).TryAcquireAsync().AsTask())
+        );
 
         Assert.All(held, Assert.NotNull);
         Assert.Equal("Upper", _locks.CreateLock("Upper").Name);
@@ -171,7 +195,9 @@ public sealed class DistributedLockTests : IAsyncLifetime
     [Fact]
     public async Task Readers_share_and_a_writer_does_not()
     {
-        IDistributedReaderWriterLock one = _services.GetRequiredService<IDistributedReaderWriterLockProvider>().CreateReaderWriterLock("catalog");
+        IDistributedReaderWriterLock one = _services
+            .GetRequiredService<IDistributedReaderWriterLockProvider>()
+            .CreateReaderWriterLock("catalog");
 
         await using (await one.AcquireReadLockAsync())
         {
@@ -196,13 +222,17 @@ public sealed class DistributedLockTests : IAsyncLifetime
         Assert.Equal(2, one.MaxCount);
         Assert.NotNull(second);
         Assert.Null(await one.TryAcquireAsync());
-        Assert.Throws<ArgumentOutOfRangeException>(() => _services.GetRequiredService<IDistributedSemaphoreProvider>().CreateSemaphore("seats", 0));
+        Assert.Throws<ArgumentOutOfRangeException>(() =>
+            _services.GetRequiredService<IDistributedSemaphoreProvider>().CreateSemaphore("seats", 0)
+        );
     }
 
     [Fact]
     public async Task A_semaphore_without_a_limit_can_be_acquired()
     {
-        IDistributedSemaphore one = _services.GetRequiredService<IDistributedSemaphoreProvider>().CreateSemaphore("unlimited", int.MaxValue);
+        IDistributedSemaphore one = _services
+            .GetRequiredService<IDistributedSemaphoreProvider>()
+            .CreateSemaphore("unlimited", int.MaxValue);
 
         await using IDistributedSynchronizationHandle? held = await one.TryAcquireAsync();
 

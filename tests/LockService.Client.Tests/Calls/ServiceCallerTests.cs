@@ -27,7 +27,9 @@ public sealed class ServiceCallerTests : IDisposable
 
         Task<ElectionReply> call = client.Elections.WaitForLeaderAsync("silent", after: 0, wait: TimeSpan.FromSeconds(2));
 
-        LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() => Eventually.CompletesAsync("the call ends", call));
+        LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() =>
+            Eventually.CompletesAsync("the call ends", call)
+        );
         Assert.Equal(LockServiceException.Unreachable, failure.Code);
     }
 
@@ -41,7 +43,9 @@ public sealed class ServiceCallerTests : IDisposable
         _answers.Next = (_, _) =>
         {
             times.Enqueue(TimeProvider.System.GetTimestamp());
-            return Task.FromResult(times.Count > 1 ? Ok(new LockReply("busy", Held: false, null, [], [], 0)) : Away(TimeSpan.FromSeconds(2), asDate));
+            return Task.FromResult(
+                times.Count > 1 ? Ok(new LockReply("busy", Held: false, null, [], [], 0)) : Away(TimeSpan.FromSeconds(2), asDate)
+            );
         };
 
         await client.Locks.GetAsync("busy");
@@ -55,7 +59,9 @@ public sealed class ServiceCallerTests : IDisposable
         await using LockServiceClient client = NewClient(retryTimeout: 3600);
         _answers.Next = (_, _) => Task.FromResult(Away(TimeSpan.FromHours(2), asDate: false));
 
-        LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() => Eventually.CompletesAsync("the call ends", client.Locks.GetAsync("busy")));
+        LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() =>
+            Eventually.CompletesAsync("the call ends", client.Locks.GetAsync("busy"))
+        );
 
         Assert.Equal((long)TimeSpan.FromHours(2).TotalMilliseconds, failure.Problem.RetryAfterMs!.Value);
         Assert.Single(_answers.Addresses);
@@ -70,7 +76,10 @@ public sealed class ServiceCallerTests : IDisposable
 
         Assert.Empty(await client.Locks.ListAsync(odd).ToListAsync());
 
-        Assert.Equal(["prefix,limit", "prefix,after,limit"], _answers.Addresses.Select(one => string.Join(',', Query(one).Select(pair => pair.Name))));
+        Assert.Equal(
+            ["prefix,limit", "prefix,after,limit"],
+            _answers.Addresses.Select(one => string.Join(',', Query(one).Select(pair => pair.Name)))
+        );
         Assert.All(_answers.Addresses.SelectMany(Query).Where(pair => pair.Name != "limit"), pair => Assert.Equal(odd, pair.Value));
     }
 
@@ -79,7 +88,11 @@ public sealed class ServiceCallerTests : IDisposable
     {
         await using LockServiceClient client = NewClient(retryTimeout: 60, "http://other");
         _answers.Next = (request, _) =>
-            Task.FromResult(request.RequestUri!.Host == "service" ? Away(TimeSpan.FromHours(2), asDate: false) : Ok(new LockReply("busy", Held: false, null, [], [], 0)));
+            Task.FromResult(
+                request.RequestUri!.Host == "service"
+                    ? Away(TimeSpan.FromHours(2), asDate: false)
+                    : Ok(new LockReply("busy", Held: false, null, [], [], 0))
+            );
 
         await client.Locks.GetAsync("busy");
         await client.Locks.GetAsync("busy");
@@ -107,7 +120,9 @@ public sealed class ServiceCallerTests : IDisposable
 
         await using LockHandle held = await client.Locks.AcquireAsync("held", new LockOptions { Ttl = TimeSpan.FromSeconds(3) });
 
-        await Eventually.TrueAsync("it is renewed there", () => _answers.Addresses.Any(one => one is { Host: "other", AbsolutePath: "/v1/leases/renew" }));
+        await Eventually.TrueAsync("it is renewed there", () =>
+            _answers.Addresses.Any(one => one is { Host: "other", AbsolutePath: "/v1/leases/renew" })
+        );
         Assert.True(held.IsHeld);
     }
 
@@ -115,13 +130,31 @@ public sealed class ServiceCallerTests : IDisposable
     public async Task A_lease_that_is_over_when_its_answer_comes_is_not_in_the_way_of_the_next_one()
     {
         await using LockServiceClient client = NewClient(retryTimeout: 60);
-        _answers.Next = (request, _) => Task.FromResult(request.RequestUri!.AbsolutePath == "/v1/leases/release"
-            ? Ok(new ReleaseLeasesReply(1, []))
-            : Ok(new LeaseReply("slow", "id", 1, LockMode.Exclusive, "me", _answers.Addresses.Count == 1 ? 1 : 30_000, 0, default, default)));
+        _answers.Next = (request, _) =>
+            Task.FromResult(
+                request.RequestUri!.AbsolutePath == "/v1/leases/release"
+                    ? Ok(new ReleaseLeasesReply(1, []))
+                    : Ok(
+                        new LeaseReply(
+                            "slow",
+                            "id",
+                            1,
+                            LockMode.Exclusive,
+                            "me",
+                            _answers.Addresses.Count == 1 ? 1 : 30_000,
+                            0,
+                            default,
+                            default
+                        )
+                    )
+            );
 
         await using LockHandle held = await client.Locks.AcquireAsync("slow");
 
-        Assert.Equal(["/v1/locks/slow/acquire", "/v1/leases/release", "/v1/locks/slow/acquire"], _answers.Addresses.Select(one => one.AbsolutePath));
+        Assert.Equal(
+            ["/v1/locks/slow/acquire", "/v1/leases/release", "/v1/locks/slow/acquire"],
+            _answers.Addresses.Select(one => one.AbsolutePath)
+        );
     }
 
     [Theory]
@@ -130,7 +163,10 @@ public sealed class ServiceCallerTests : IDisposable
     public async Task A_change_may_have_been_made_if_a_request_was_sent_and_not_answered(HttpRequestError first, string code)
     {
         await using LockServiceClient client = NewClient(retryTimeout: 60);
-        _answers.Next = (_, _) => _answers.Addresses.Count == 1 ? throw new HttpRequestException(first) : Task.FromResult(Away(TimeSpan.FromHours(2), asDate: false));
+        _answers.Next = (_, _) =>
+            _answers.Addresses.Count == 1
+                ? throw new HttpRequestException(first)
+                : Task.FromResult(Away(TimeSpan.FromHours(2), asDate: false));
 
         LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() => client.Counters.IncrementAsync("count"));
 
@@ -141,7 +177,8 @@ public sealed class ServiceCallerTests : IDisposable
     public async Task One_level_is_asked_for_on_each_page()
     {
         await using LockServiceClient client = NewClient(retryTimeout: 1);
-        _answers.Next = (_, _) => Task.FromResult(Ok(new LockListReply([], _answers.Addresses.Count == 1 ? "1/" : null, [$"{_answers.Addresses.Count}/"])));
+        _answers.Next = (_, _) =>
+            Task.FromResult(Ok(new LockListReply([], _answers.Addresses.Count == 1 ? "1/" : null, [$"{_answers.Addresses.Count}/"])));
 
         Assert.Equal(["1/", "2/"], await client.Locks.ListAsync().OneLevelAsync().Select(one => one.Prefix).ToListAsync());
 
@@ -172,14 +209,17 @@ public sealed class ServiceCallerTests : IDisposable
         return answer;
     }
 
-    private LockServiceClient NewClient(int retryTimeout, params string[] others) => new(new LockServiceOptions
-    {
-        Url = new Uri("http://service"),
-        OtherUrls = [.. others.Select(one => new Uri(one))],
-        Handler = _answers,
-        RetryTimeout = TimeSpan.FromSeconds(retryTimeout),
-        SharesConnection = false,
-    });
+    private LockServiceClient NewClient(int retryTimeout, params string[] others) =>
+        new(
+            new LockServiceOptions
+            {
+                Url = new Uri("http://service"),
+                OtherUrls = [.. others.Select(one => new Uri(one))],
+                Handler = _answers,
+                RetryTimeout = TimeSpan.FromSeconds(retryTimeout),
+                SharesConnection = false,
+            }
+        );
 
     private sealed class Answers : HttpMessageHandler
     {

@@ -21,7 +21,14 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
 
     public Task InitializeAsync()
     {
-        _client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Handler = _seen, Key = "secret" });
+        _client = new LockServiceClient(
+            new LockServiceOptions
+            {
+                Url = service.Address,
+                Handler = _seen,
+                Key = "secret",
+            }
+        );
         _flood = Task.WhenAll(Enumerable.Range(0, 64).Select(_ => CountAsync()));
         return Task.CompletedTask;
     }
@@ -106,7 +113,16 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
         await _flood;
         using var client = new SeenRequests();
         // By this clock all its requests come in one second, however slow the machine is.
-        using var alone = new ServiceCaller(new LockServiceOptions { Url = service.Address, Handler = client, Key = "secret" }, new ManualClock(), NullLogger.Instance);
+        using var alone = new ServiceCaller(
+            new LockServiceOptions
+            {
+                Url = service.Address,
+                Handler = client,
+                Key = "secret",
+            },
+            new ManualClock(),
+            NullLogger.Instance
+        );
         var counters = new Counters(alone);
 
         await Eventually.TrueAsync("a socket is opened", async () =>
@@ -139,7 +155,11 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
         LockHandle? held = await _client.Locks.TryAcquireAsync(_name);
         using var leave = new CancellationTokenSource();
         Task<LockHandle?>[] waiting =
-            [.. Enumerable.Range(0, 40).Select(_ => _client.Locks.TryAcquireAsync(_name, new LockOptions { Wait = Timeout.InfiniteTimeSpan }, leave.Token))];
+        [
+            .. Enumerable
+                .Range(0, 40)
+                .Select(_ => _client.Locks.TryAcquireAsync(_name, new LockOptions { Wait = Timeout.InfiniteTimeSpan }, leave.Token)),
+        ];
         await Eventually.TrueAsync("all wait", async () => (await _client.Locks.GetAsync(_name)).QueueLength == 40);
 
         await leave.CancelAsync();
@@ -154,8 +174,9 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
     {
         await SharedAsync(1);
 
-        LockServiceException refused = await Assert.ThrowsAsync<LockServiceException>(
-            () => _client.Queues.EnqueueAsync(_name, new JsonText("1}},{\"id\":1"u8.ToArray())));
+        LockServiceException refused = await Assert.ThrowsAsync<LockServiceException>(() =>
+            _client.Queues.EnqueueAsync(_name, new JsonText("1}},{\"id\":1"u8.ToArray()))
+        );
 
         Assert.Equal(ErrorCodes.InvalidRequest, refused.Code);
         await GoesOnAsync(500);
@@ -171,7 +192,8 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
     }
 
     /// <summary>Waits until a socket has been opened, or refused, so often.</summary>
-    private Task SharedAsync(int times) => Eventually.TrueAsync($"socket {times} is opened", () => _seen.SocketTimes.Length >= times, TimeSpan.FromSeconds(60));
+    private Task SharedAsync(int times) =>
+        Eventually.TrueAsync($"socket {times} is opened", () => _seen.SocketTimes.Length >= times, TimeSpan.FromSeconds(60));
 
     private async Task GoesOnAsync(int changes)
     {
@@ -207,9 +229,10 @@ public sealed class SharedConnectionTests(BrittleService service) : IAsyncLifeti
             string path = request.RequestUri!.AbsolutePath;
             _requests.Enqueue((path, request.Headers.Authorization?.ToString()));
             bool isSocket = path == "/v1/socket";
-            HttpResponseMessage response = isSocket && RefusesSockets
-                ? new HttpResponseMessage(HttpStatusCode.BadRequest)
-                : await base.SendAsync(request, cancellationToken);
+            HttpResponseMessage response =
+                isSocket && RefusesSockets
+                    ? new HttpResponseMessage(HttpStatusCode.BadRequest)
+                    : await base.SendAsync(request, cancellationToken);
             if (isSocket && response.StatusCode == (RefusesSockets ? HttpStatusCode.BadRequest : HttpStatusCode.SwitchingProtocols))
             {
                 _sockets.Enqueue(TimeProvider.System.GetElapsedTime(0));

@@ -38,7 +38,10 @@ public sealed class SilentResendTests : IDisposable
         using var dying = new HttpClient { BaseAddress = _address };
         using var next = new HttpClient(new NotFound()) { BaseAddress = _address };
 
-        Task<Reply?> removal = new ServiceCaller([dying, next]).SendOnceAsync(0, new ServiceCommand(HttpMethod.Delete, "/v1/config/key", Body: null));
+        Task<Reply?> removal = new ServiceCaller([dying, next]).SendOnceAsync(
+            0,
+            new ServiceCommand(HttpMethod.Delete, "/v1/config/key", Body: null)
+        );
         await DieAfterOneRequestAsync();
 
         Assert.Null(await removal);

@@ -22,19 +22,26 @@ public sealed class SocketMessageTests
 
         Assert.Equal(
             """{"id":7,"post":"/v1/leases/release","body":{"leaseIds":["a"]},"key":"k","headers":{"traceparent":"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"}}""",
-            Encoding.UTF8.GetString(message.WrittenSpan));
+            Encoding.UTF8.GetString(message.WrittenSpan)
+        );
     }
 
     [Theory]
     [InlineData("""{"id":1,"status":200,"body":{"value":[1,{}]}}""", """1 200 {"value":[1,{}]}""")]
-    [InlineData("""[{"id":1,"status":204},{"id":2,"status":409,"headers":{"Retry-After":"1"},"body":{"code":"x"}}]""", """1 204 """, """2 409 {"code":"x"}""")]
+    [InlineData(
+        """[{"id":1,"status":204},{"id":2,"status":409,"headers":{"Retry-After":"1"},"body":{"code":"x"}}]""",
+        """1 204 """,
+        """2 409 {"code":"x"}"""
+    )]
     [InlineData("""{"id":1,"status":200,"headers":{"ETag":"1","Idempotency-Record":"r","Later":"2"},"body":{}}""", """1 200 {}r""")]
     [InlineData("""[{"id":null,"status":400,"body":{},"later":[{"id":3}]}]""", "0 400 {}")]
     public void Answers_come_alone_or_in_arrays_with_members_that_may_be_new(string message, params string[] answers)
     {
         var read = new List<string>();
 
-        SocketMessage.ReadAnswers(Encoding.UTF8.GetBytes(message), one => read.Add($"{one.Id} {one.Status} {Encoding.UTF8.GetString(one.Body)}{one.Record}"));
+        SocketMessage.ReadAnswers(Encoding.UTF8.GetBytes(message), one =>
+            read.Add($"{one.Id} {one.Status} {Encoding.UTF8.GetString(one.Body)}{one.Record}")
+        );
 
         Assert.Equal(answers, read);
     }
@@ -46,7 +53,10 @@ public sealed class SocketMessageTests
     [InlineData("\"\u00ff\"", true)]
     public void Only_what_is_JSON_shares_a_message_with_others(string body, bool isTaken)
     {
-        Call call = Call.Post("/v1/queues/a/enqueue", new EnqueueRequest { Messages = [new NewMessage { Body = new JsonText(Encoding.UTF8.GetBytes(body)) }] });
+        Call call = Call.Post(
+            "/v1/queues/a/enqueue",
+            new EnqueueRequest { Messages = [new NewMessage { Body = new JsonText(Encoding.UTF8.GetBytes(body)) }] }
+        );
 
         Assert.Equal(isTaken, SocketMessage.Takes(call));
     }

@@ -55,9 +55,20 @@ public sealed class CommandLineTests(BrittleService service)
     [Fact]
     public async Task A_schedule_is_set_listed_and_removed()
     {
-        (int set, string shown, _) = await Lockctl.RunAsync(service.Address, "schedule", "set", "hourly", "reports", "{\"report\":1}", "--every", "1h");
+        (int set, string shown, _) = await Lockctl.RunAsync(
+            service.Address,
+            "schedule",
+            "set",
+            "hourly",
+            "reports",
+            "{\"report\":1}",
+            "--every",
+            "1h"
+        );
         // Commands that only look give up soon, also on a busy machine.
-        await Eventually.TrueAsync("it is listed", async () => (await Lockctl.RunAsync(service.Address, "ls", "schedules", "--prefix", "hourly")).Output == shown);
+        await Eventually.TrueAsync("it is listed", async () =>
+            (await Lockctl.RunAsync(service.Address, "ls", "schedules", "--prefix", "hourly")).Output == shown
+        );
         (int removed, _, _) = await Lockctl.RunAsync(service.Address, "schedule", "rm", "hourly");
         (int again, _, _) = await Lockctl.RunAsync(service.Address, "schedule", "rm", "hourly");
 
@@ -102,10 +113,18 @@ public sealed class CommandLineTests(BrittleService service)
     public async Task Operators_open_a_barrier()
     {
         await using LockServiceClient client = service.NewClient();
-        Task<GenerationReply?> waiting = client.Barriers.TryArriveAsync("import", new ArriveRequest { Participant = "shard-1", Parties = 2 });
-        await Eventually.TrueAsync("it is listed", async () => (await Lockctl.RunAsync(service.Address, "ls", "barriers")).Output.Contains("shard-1", StringComparison.Ordinal));
+        Task<GenerationReply?> waiting = client.Barriers.TryArriveAsync(
+            "import",
+            new ArriveRequest { Participant = "shard-1", Parties = 2 }
+        );
+        await Eventually.TrueAsync("it is listed", async () =>
+            (await Lockctl.RunAsync(service.Address, "ls", "barriers")).Output.Contains("shard-1", StringComparison.Ordinal)
+        );
 
-        Assert.Equal((0, "", "lockctl: shard-1 went on."), await Lockctl.RunAsync(service.Address, "open-barrier", "import", "--reason", "the other one is empty"));
+        Assert.Equal(
+            (0, "", "lockctl: shard-1 went on."),
+            await Lockctl.RunAsync(service.Address, "open-barrier", "import", "--reason", "the other one is empty")
+        );
         Assert.Equal((0, "", "lockctl: nobody waited at import."), await Lockctl.RunAsync(service.Address, "open-barrier", "import"));
         Assert.Equal(1, (await Eventually.CompletesAsync("it goes on", waiting))!.Parties);
     }
@@ -150,7 +169,10 @@ public sealed class CommandLineTests(BrittleService service)
         await (await writing).DisposeAsync();
         await (await reading).DisposeAsync();
 
-        Assert.Equal(["WHO", "late-writer", "late-reader"], output.Split('\n').Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[2]));
+        Assert.Equal(
+            ["WHO", "late-writer", "late-reader"],
+            output.Split('\n').Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[2])
+        );
     }
 
     [Fact]
@@ -246,7 +268,10 @@ public sealed class CommandLineTests(BrittleService service)
         await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = "billing-7" });
         await using LockHandle? held = await client.Locks.TryAcquireAsync("stuck");
 
-        Assert.Equal((0, "", "lockctl: stuck was taken from billing-7."), await Lockctl.RunAsync(service.Address, "force-release", "stuck"));
+        Assert.Equal(
+            (0, "", "lockctl: stuck was taken from billing-7."),
+            await Lockctl.RunAsync(service.Address, "force-release", "stuck")
+        );
         Assert.Equal((0, "", "lockctl: nobody held stuck."), await Lockctl.RunAsync(service.Address, "force-release", "stuck"));
     }
 
@@ -272,7 +297,9 @@ public sealed class CommandLineTests(BrittleService service)
     private async Task<(int ExitCode, string Output)> LookAsync(params string[] command)
     {
         (int ExitCode, string Output, string Errors) said = (0, "", "");
-        await Eventually.TrueAsync("the service has answered", async () => !(said = await Lockctl.RunAsync(service.Address, command)).Errors.Contains("cannot be reached", StringComparison.Ordinal));
+        await Eventually.TrueAsync("the service has answered", async () =>
+            !(said = await Lockctl.RunAsync(service.Address, command)).Errors.Contains("cannot be reached", StringComparison.Ordinal)
+        );
         return (said.ExitCode, said.Output);
     }
 }

@@ -18,8 +18,15 @@ public sealed partial class DocumentTests : IAsyncLifetime
     public async Task Every_line_prints_what_the_document_shows()
     {
         string document = await File.ReadAllTextAsync(Repository.File("docs/lockctl.md"));
-        string shown = string.Concat(Regex.Matches(document, "```console\n(.*?)```", RegexOptions.Singleline).Select(block => block.Groups[1].Value));
-        string script = string.Concat(shown.Split('\n').Where(line => line.StartsWith("$ ", StringComparison.Ordinal)).Select(line => $"cat <<'END'\n{line}\nEND\n{line[2..]}\n"));
+        string shown = string.Concat(
+            Regex.Matches(document, "```console\n(.*?)```", RegexOptions.Singleline).Select(block => block.Groups[1].Value)
+        );
+        string script = string.Concat(
+            shown
+                .Split('\n')
+                .Where(line => line.StartsWith("$ ", StringComparison.Ordinal))
+                .Select(line => $"cat <<'END'\n{line}\nEND\n{line[2..]}\n")
+        );
 
         var start = new ProcessStartInfo("bash", ["-c", script]) { RedirectStandardOutput = true };
         start.Environment["LOCKSERVICE_URL"] = _service.Address.ToString();

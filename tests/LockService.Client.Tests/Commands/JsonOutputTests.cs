@@ -1,5 +1,5 @@
-using LockService.Testing;
 using System.Text.Json.Nodes;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Client.Tests.Commands;
@@ -35,7 +35,14 @@ public sealed class JsonOutputTests(BrittleService service)
     [Fact]
     public async Task A_refusal_is_an_object_at_the_end_of_the_errors()
     {
-        (int exitCode, string output, string errors) = await Lockctl.RunAsync(service.Address, "semaphore", "resize", "told", "0", "--json");
+        (int exitCode, string output, string errors) = await Lockctl.RunAsync(
+            service.Address,
+            "semaphore",
+            "resize",
+            "told",
+            "0",
+            "--json"
+        );
 
         Assert.Equal((125, ""), (exitCode, output));
         Assert.Equal(400, (int)JsonNode.Parse(errors.Split('\n')[^1])!["status"]!);

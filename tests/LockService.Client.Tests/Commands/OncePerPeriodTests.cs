@@ -90,7 +90,8 @@ public sealed class OncePerPeriodTests(BrittleService service) : IDisposable
     public async Task What_makes_no_sense_is_refused(params string[] options) =>
         Assert.Equal(125, (await Lockctl.RunAsync(service.Address, ["run", _name, .. options, "--", "true"])).ExitCode);
 
-    private Lockctl Start(string period, string command, params string[] options) => Lockctl.Start(service.Address, Arguments(period, command, options));
+    private Lockctl Start(string period, string command, params string[] options) =>
+        Lockctl.Start(service.Address, Arguments(period, command, options));
 
     private string[] Arguments(string period, string command, params string[] options) =>
         ["run", _name, "--once-per", period, .. options, "--", "sh", "-c", $"echo run >> \"$0\"; {command}", Runs];

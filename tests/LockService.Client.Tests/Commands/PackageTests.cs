@@ -9,8 +9,7 @@ namespace LockService.Client.Tests.Commands;
 public sealed class PackageTests(BrittleService service) : IDisposable
 {
     /// <summary>One that is not native, since the compiler for that would take a minute. The same is made for other platforms.</summary>
-    private const string Script =
-        """
+    private const string Script = """
         set -e
         PublishAot=false DPKG_DEB_COMPRESSOR_TYPE=none "$REPOSITORY/deploy/package.sh" --here --to packages lockctl > log || { cat log; exit 1; }
         sh packages/install.sh --prefix "$PWD/own" > log

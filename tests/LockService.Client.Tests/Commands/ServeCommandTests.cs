@@ -15,7 +15,11 @@ public sealed class ServeCommandTests : IDisposable
     {
         File.CreateSymbolicLink(Path.Combine(_folder.FullName, "lockservice"), Path.Combine(AppContext.BaseDirectory, "LockService.Api"));
         var address = new Uri($"http://127.0.0.1:{FreePort.Next()}");
-        await using Lockctl service = Lockctl.Start(address, [$"PATH={_folder}:{Environment.GetEnvironmentVariable("PATH")}"], ["serve", "--memory"]);
+        await using Lockctl service = Lockctl.Start(
+            address,
+            [$"PATH={_folder}:{Environment.GetEnvironmentVariable("PATH")}"],
+            ["serve", "--memory"]
+        );
 
         await using var client = new LockServiceClient(new LockServiceOptions { Url = address, RetryTimeout = TimeSpan.FromMinutes(2) });
         long added = (await client.Counters.IncrementAsync("served")).Value;

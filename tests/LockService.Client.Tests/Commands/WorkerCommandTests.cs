@@ -12,11 +12,25 @@ public sealed class WorkerCommandTests(BrittleService service)
     public async Task A_command_runs_for_each_message_until_it_succeeds()
     {
         await using LockServiceClient client = service.NewClient();
-        await client.Queues.EnqueueAsync("letters", [new NewMessage { Body = new("\"a\""u8.ToArray()) }, new NewMessage { Body = new("\"b\""u8.ToArray()) }]);
+        await client.Queues.EnqueueAsync(
+            "letters",
+            [new NewMessage { Body = new("\"a\""u8.ToArray()) }, new NewMessage { Body = new("\"b\""u8.ToArray()) }]
+        );
 
         await using Lockctl worker = Lockctl.Start(
-            service.Address, "worker", "letters", "--concurrency", "2", "--", "sh", "-c", "read body; echo $body $LOCKSERVICE_DELIVERY; [ $body = '\"a\"' ] || [ $LOCKSERVICE_DELIVERY = 2 ]");
-        await Eventually.TrueAsync("the queue is empty", async () => await client.Queues.FindAsync("letters") is { Ready: 0, Delayed: 0, Leased: 0 });
+            service.Address,
+            "worker",
+            "letters",
+            "--concurrency",
+            "2",
+            "--",
+            "sh",
+            "-c",
+            "read body; echo $body $LOCKSERVICE_DELIVERY; [ $body = '\"a\"' ] || [ $LOCKSERVICE_DELIVERY = 2 ]"
+        );
+        await Eventually.TrueAsync("the queue is empty", async () =>
+            await client.Queues.FindAsync("letters") is { Ready: 0, Delayed: 0, Leased: 0 }
+        );
         await worker.SignalAsync("TERM");
 
         Assert.Equal(143, await worker.EndAsync());

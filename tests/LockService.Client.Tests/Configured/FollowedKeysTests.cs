@@ -29,10 +29,14 @@ public sealed class FollowedKeysTests(BrittleService service) : IAsyncLifetime
     {
         IConfigurationRoot read = Build();
         using var end = (IDisposable)read;
-        using IDisposable listening = ChangeToken.OnChange(read.GetReloadToken, () => throw new InvalidOperationException("The listener fails."));
+        using IDisposable listening = ChangeToken.OnChange(read.GetReloadToken, () =>
+            throw new InvalidOperationException("The listener fails.")
+        );
 
         await PutAsync("""{"size":2}""");
-        await Eventually.TrueAsync("the failure is told", () => _errors.Any(one => one.ToString().Contains("The listener fails.", StringComparison.Ordinal)));
+        await Eventually.TrueAsync("the failure is told", () =>
+            _errors.Any(one => one.ToString().Contains("The listener fails.", StringComparison.Ordinal))
+        );
         await PutAsync("""{"size":3}""");
 
         await Eventually.TrueAsync("the program knows the new value", () => read["size"] == "3");
@@ -66,22 +70,24 @@ public sealed class FollowedKeysTests(BrittleService service) : IAsyncLifetime
     public async Task A_program_starts_with_its_last_values_while_the_service_is_away()
     {
         string file = Path.Combine(_directory.FullName, "last.json");
-        using (var first = (IDisposable)Build(savedTo: file))
-        {
-        }
+        using (var first = (IDisposable)Build(savedTo: file)) { }
 
         IConfigurationRoot read = WhileAway(() => Build(savedTo: file));
         using var end = (IDisposable)read;
         Assert.Equal("1", read["size"]);
 
         await PutAsync("""{"size":2}""");
-        await Eventually.TrueAsync("the program knows the new value, and has saved it", () => read["size"] == "2" && File.ReadAllText(file).Contains("\"2\"", StringComparison.Ordinal));
+        await Eventually.TrueAsync("the program knows the new value, and has saved it", () =>
+            read["size"] == "2" && File.ReadAllText(file).Contains("\"2\"", StringComparison.Ordinal)
+        );
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, new FileInfo(file).UnixFileMode);
         Assert.Equal(file, Assert.Single(_directory.GetFiles()).FullName);
     }
 
-    private IConfigurationRoot Build(bool optional = false, string? savedTo = null) => new ConfigurationBuilder()
-        .AddLockService(_key, new LockServiceOptions { Url = service.Address }, optional, savedTo, _errors.Enqueue).Build();
+    private IConfigurationRoot Build(bool optional = false, string? savedTo = null) =>
+        new ConfigurationBuilder()
+            .AddLockService(_key, new LockServiceOptions { Url = service.Address }, optional, savedTo, _errors.Enqueue)
+            .Build();
 
     private T WhileAway<T>(Func<T> start)
     {

@@ -11,7 +11,9 @@ internal sealed class Beats
     private readonly List<(string Job, double Time)> _lines;
 
     internal Beats(IEnumerable<string> lines) =>
-        _lines = [.. lines.Select(line => line.Split(' ')).Select(words => (words[0], double.Parse(words[1], CultureInfo.InvariantCulture)))];
+        _lines = [
+            .. lines.Select(line => line.Split(' ')).Select(words => (words[0], double.Parse(words[1], CultureInfo.InvariantCulture))),
+        ];
 
     /// <summary>The jobs in the order in which they began.</summary>
     internal IReadOnlyList<string> Jobs => [.. _lines.Select(line => line.Job).Distinct()];
@@ -39,6 +41,10 @@ internal sealed class Beats
     }
 
     /// <summary>The shortest time between the last sign of one job and the first one of the next, in seconds; null if there was but one.</summary>
-    internal double? ShortestGap => _lines.Zip(_lines.Skip(1)).Where(pair => pair.First.Job != pair.Second.Job)
-        .Select(pair => (double?)(pair.Second.Time - pair.First.Time)).Min();
+    internal double? ShortestGap =>
+        _lines
+            .Zip(_lines.Skip(1))
+            .Where(pair => pair.First.Job != pair.Second.Job)
+            .Select(pair => (double?)(pair.Second.Time - pair.First.Time))
+            .Min();
 }

@@ -15,8 +15,7 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
     private const int Ended = 124;
 
     /// <summary>Writes a line every 20 ms, in a child of the job's own process: ending that one alone would not do.</summary>
-    private const string Work =
-        """
+    private const string Work = """
         perl -e '
           sub now { open my $up, "<", "/proc/uptime"; (split " ", <$up>)[0] }
           open F, ">>", $ARGV[0];
@@ -47,7 +46,8 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
 
                 return File.Exists(file) && new FileInfo(file).Length > 0;
             },
-            TimeSpan.FromSeconds(120));
+            TimeSpan.FromSeconds(120)
+        );
     }
 
     /// <summary>Starts the job that waits.</summary>
@@ -59,7 +59,10 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
     /// <summary>Freezes the guardian of the first job: the only child of its command. It goes on when this is disposed, and then ends the job.</summary>
     internal async Task FreezeGuardianAsync()
     {
-        string[] children = [.. Directory.GetDirectories($"/proc/{_commands[0].Id}/task").Select(thread => File.ReadAllText($"{thread}/children"))];
+        string[] children =
+        [
+            .. Directory.GetDirectories($"/proc/{_commands[0].Id}/task").Select(thread => File.ReadAllText($"{thread}/children")),
+        ];
         _guardian = int.Parse(string.Concat(children), CultureInfo.InvariantCulture);
         await Lockctl.SignalAsync(_guardian, "STOP");
     }
@@ -93,6 +96,19 @@ internal sealed class ContestedLock(Uri service, string name, string file) : IAs
         }
     }
 
-    private Lockctl Start(string job, double seconds, bool isStubborn) => Lockctl.Start(
-        service, "run", name, "--ttl", $"{TtlSeconds}s", "--", "sh", "-c", (isStubborn ? "trap '' TERM\n" : "") + Work, file, job, FormattableString.Invariant($"{seconds}"));
+    private Lockctl Start(string job, double seconds, bool isStubborn) =>
+        Lockctl.Start(
+            service,
+            "run",
+            name,
+            "--ttl",
+            $"{TtlSeconds}s",
+            "--",
+            "sh",
+            "-c",
+            (isStubborn ? "trap '' TERM\n" : "") + Work,
+            file,
+            job,
+            FormattableString.Invariant($"{seconds}")
+        );
 }

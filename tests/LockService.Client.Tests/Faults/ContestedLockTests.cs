@@ -55,8 +55,7 @@ public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [Fact]
-    public void Jobs_that_take_turns_are_an_overlap() =>
-        Assert.NotNull(new Beats(["first 1.00", "second 1.02", "first 1.02"]).Overlap);
+    public void Jobs_that_take_turns_are_an_overlap() => Assert.NotNull(new Beats(["first 1.00", "second 1.02", "first 1.02"]).Overlap);
 
     [Fact]
     public void Jobs_that_follow_each_other_are_none() =>
@@ -66,7 +65,9 @@ public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetim
     {
         ContestedLock[] runs =
         [
-            .. Enumerable.Range(first, count).Select(i => new ContestedLock(_service.Address, $"run:{i}", Path.Combine(_directory.FullName, $"{i}"))),
+            .. Enumerable
+                .Range(first, count)
+                .Select(i => new ContestedLock(_service.Address, $"run:{i}", Path.Combine(_directory.FullName, $"{i}"))),
         ];
         try
         {
@@ -74,7 +75,10 @@ public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetim
             Array.ForEach(runs, run => run.StartSecond());
             string[] signals = [.. runs.Select(_ => random.GetItems(["", "KILL", "STOP"], 1)[0])];
             string fault = random.GetItems(["nothing", "frozen", "killed", "cut", "stalled"], 1)[0];
-            await Task.WhenAll([DisturbAsync(fault, random.NextDouble()), .. runs.Zip(signals).Where(pair => pair.Second.Length > 0).Select(pair => pair.First.DisturbAsync(pair.Second))]);
+            await Task.WhenAll([
+                DisturbAsync(fault, random.NextDouble()),
+                .. runs.Zip(signals).Where(pair => pair.Second.Length > 0).Select(pair => pair.First.DisturbAsync(pair.Second)),
+            ]);
             foreach ((ContestedLock run, string signal) in runs.Zip(signals))
             {
                 report.Add($"service {fault}, lockctl {(signal.Length > 0 ? signal : "left alone")}", await run.EndAsync(), run.Beats);
@@ -112,5 +116,7 @@ public sealed class ContestedLockTests(ITestOutputHelper output) : IAsyncLifetim
     }
 
     private static int? Setting(string name) =>
-        int.TryParse(Environment.GetEnvironmentVariable(name), NumberStyles.None, CultureInfo.InvariantCulture, out int value) ? value : null;
+        int.TryParse(Environment.GetEnvironmentVariable(name), NumberStyles.None, CultureInfo.InvariantCulture, out int value)
+            ? value
+            : null;
 }

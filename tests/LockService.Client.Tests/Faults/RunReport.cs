@@ -45,7 +45,7 @@ internal sealed class RunReport(int seed)
         text.AppendLine(CultureInfo.InvariantCulture, $"Between two jobs lay {_gaps.DefaultIfEmpty().Min():0.00} s at least.");
         foreach ((string fault, int count) in _faults)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"{count,5} {fault}");
+            text.AppendLine(CultureInfo.InvariantCulture, $"{count, 5} {fault}");
         }
 
         return text.AppendJoin('\n', Findings).ToString();

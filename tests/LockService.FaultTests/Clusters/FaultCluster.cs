@@ -54,7 +54,8 @@ internal sealed class FaultCluster : IAsyncDisposable
     internal IReadOnlyList<Instance> Instances { get; }
 
     /// <summary>All links there are.</summary>
-    internal IEnumerable<Link> Links => [.. _between.Values.SelectMany(links => links), .. Instances.SelectMany(i => i.ToZooKeeper), .. Instances.Select(i => i.Front)];
+    internal IEnumerable<Link> Links =>
+        [.. _between.Values.SelectMany(links => links), .. Instances.SelectMany(i => i.ToZooKeeper), .. Instances.Select(i => i.Front)];
 
     /// <summary>Starts everything and waits until it is ready.</summary>
     /// <param name="assembly">The service's assembly.</param>
@@ -93,10 +94,14 @@ internal sealed class FaultCluster : IAsyncDisposable
 
         return await StartAsync(new FaultCluster(ensemble, between, assembly));
 
-        static ZooKeeperServerOptions NearRollOver(ZooKeeperServerOptions options) => options with
-        {
-            SystemProperties = new Dictionary<string, string>(options.SystemProperties) { ["zookeeper.testingonly.initialZxid"] = $"{(1L << 32) - BeforeRollOver}" },
-        };
+        static ZooKeeperServerOptions NearRollOver(ZooKeeperServerOptions options) =>
+            options with
+            {
+                SystemProperties = new Dictionary<string, string>(options.SystemProperties)
+                {
+                    ["zookeeper.testingonly.initialZxid"] = $"{(1L << 32) - BeforeRollOver}",
+                },
+            };
     }
 
     /// <summary>The same with the embedded store.</summary>
@@ -121,11 +126,19 @@ internal sealed class FaultCluster : IAsyncDisposable
     internal IReadOnlyList<Link> Between(int from, int to) => _between[(from, to)];
 
     /// <summary>A client of ZooKeeper past all links; of all servers unless some are given.</summary>
-    internal ZooKeeperClient Client(params ZooKeeperServer[] servers) => new(new ZooKeeperOptions
-    {
-        Servers = ConnectString.Parse(string.Join(',', (servers.Length > 0 ? servers.Select(server => server.Port) : _ports).Select(port => $"127.0.0.1:{port}"))),
-        SessionTimeout = TimeSpan.FromSeconds(30),
-    });
+    internal ZooKeeperClient Client(params ZooKeeperServer[] servers) =>
+        new(
+            new ZooKeeperOptions
+            {
+                Servers = ConnectString.Parse(
+                    string.Join(
+                        ',',
+                        (servers.Length > 0 ? servers.Select(server => server.Port) : _ports).Select(port => $"127.0.0.1:{port}")
+                    )
+                ),
+                SessionTimeout = TimeSpan.FromSeconds(30),
+            }
+        );
 
     public async ValueTask DisposeAsync()
     {

@@ -66,25 +66,27 @@ internal sealed class Instance : IAsyncDisposable
     internal int Kills { get; private set; }
 
     /// <summary>Ends the process like a crash would.</summary>
-    internal Task KillAsync() => EndAsync(process =>
-    {
-        Kills++;
-        return process.KillAsync();
-    });
+    internal Task KillAsync() =>
+        EndAsync(process =>
+        {
+            Kills++;
+            return process.KillAsync();
+        });
 
     /// <summary>Asks the process to shut down, and waits until it has.</summary>
-    internal Task ShutDownAsync() => EndAsync(async process =>
-    {
-        await process.TerminateAsync();
-        try
+    internal Task ShutDownAsync() =>
+        EndAsync(async process =>
         {
-            await Eventually.CompletesAsync("the instance shuts down", process.Exited);
-        }
-        catch (TimeoutException e)
-        {
-            throw new TimeoutException($"{e.Message}\n{process.LogTail()}", e);
-        }
-    });
+            await process.TerminateAsync();
+            try
+            {
+                await Eventually.CompletesAsync("the instance shuts down", process.Exited);
+            }
+            catch (TimeoutException e)
+            {
+                throw new TimeoutException($"{e.Message}\n{process.LogTail()}", e);
+            }
+        });
 
     public async ValueTask DisposeAsync()
     {
@@ -98,7 +100,8 @@ internal sealed class Instance : IAsyncDisposable
         }
     }
 
-    private static HttpClient NewClient(HttpMessageHandler handler, Uri address) => new(handler) { BaseAddress = address, Timeout = TimeSpan.FromSeconds(60) };
+    private static HttpClient NewClient(HttpMessageHandler handler, Uri address) =>
+        new(handler) { BaseAddress = address, Timeout = TimeSpan.FromSeconds(60) };
 
     private async Task EndAsync(Func<ServiceProcess, Task> end)
     {

@@ -20,18 +20,27 @@ public sealed partial class CatalogueTests
     [InlineData('C', 18)]
     [InlineData('B', 16)]
     [InlineData('X', 14)]
-    public void Every_fault_has_a_row_and_a_mark(char kind, int count) => Assert.Equal(
-        Enumerable.Range(1, count).Select(number => $"{kind}{number}"),
-        Row().Matches(s_readme).Select(row => row.Groups["id"].Value).Where(id => id[0] == kind));
+    public void Every_fault_has_a_row_and_a_mark(char kind, int count) =>
+        Assert.Equal(
+            Enumerable.Range(1, count).Select(number => $"{kind}{number}"),
+            Row().Matches(s_readme).Select(row => row.Groups["id"].Value).Where(id => id[0] == kind)
+        );
 
     [Fact]
     public void Every_test_and_nemesis_that_is_named_exists()
     {
-        (string Type, string Member)[] named = [.. Named().Matches(s_readme).Select(name => (name.Groups["type"].Value, name.Groups["member"].Value)).Distinct()];
+        (string Type, string Member)[] named =
+        [
+            .. Named().Matches(s_readme).Select(name => (name.Groups["type"].Value, name.Groups["member"].Value)).Distinct(),
+        ];
 
         Assert.True(named.Length > 100, $"{named.Length} names were found");
-        Assert.All(named, name => Assert.True(
-            s_sources[name.Type].Any(text => Regex.IsMatch(text, $@" {name.Member}(\(| \{{)")), $"There is no {name.Type}.{name.Member}."));
+        Assert.All(named, name =>
+            Assert.True(
+                s_sources[name.Type].Any(text => Regex.IsMatch(text, $@" {name.Member}(\(| \{{)")),
+                $"There is no {name.Type}.{name.Member}."
+            )
+        );
     }
 
     /// <summary>A line of a table: "| Z1 | what is injected | yes, partly or no | why |".</summary>

@@ -44,10 +44,17 @@ public sealed class ControlTests(ITestOutputHelper output)
     {
         for (int run = 0; run < s_durations.Length; run++)
         {
-            var options = new FaultRunOptions { Assembly = assembly, Duration = s_durations[run], Seed = Seed + run, Nemeses = mutant.Nemeses };
+            var options = new FaultRunOptions
+            {
+                Assembly = assembly,
+                Duration = s_durations[run],
+                Seed = Seed + run,
+                Nemeses = mutant.Nemeses,
+            };
             FaultReport report = await new FaultRun(options).RunAsync();
             CheckReport[] found = [.. report.Reports.Where(one => one.Violations.Count > 0)];
-            string summary = found.Length == 0 ? "nothing" : string.Join(", ", found.Select(one => $"{one.Checker} {one.Violations.Count}"));
+            string summary =
+                found.Length == 0 ? "nothing" : string.Join(", ", found.Select(one => $"{one.Checker} {one.Violations.Count}"));
             await TellAsync($"{mutant.Name}: {summary} within {s_durations[run].TotalSeconds} s of faults");
             CheckReport? expected = Array.Find(found, one => one.Checker.StartsWith(mutant.Checker, StringComparison.Ordinal));
             if (expected is not null)
@@ -70,9 +77,13 @@ public sealed class ControlTests(ITestOutputHelper output)
 
     private static IEnumerable<Mutant> Wanted()
     {
-        string[] asked = (Environment.GetEnvironmentVariable("LOCKSERVICE_FAULT_CONTROLS") ?? Usual).Split(',', StringSplitOptions.RemoveEmptyEntries);
+        string[] asked = (Environment.GetEnvironmentVariable("LOCKSERVICE_FAULT_CONTROLS") ?? Usual).Split(
+            ',',
+            StringSplitOptions.RemoveEmptyEntries
+        );
         string[] unknown = [.. asked.Except(Mutants.All.Select(mutant => mutant.Name)).Except(["1"])];
-        return unknown.Length > 0 ? throw new InvalidOperationException($"There are no mutants {string.Join(", ", unknown)}.")
+        return unknown.Length > 0
+            ? throw new InvalidOperationException($"There are no mutants {string.Join(", ", unknown)}.")
             : Mutants.All.Where(mutant => asked.Contains("1") || asked.Contains(mutant.Name));
     }
 

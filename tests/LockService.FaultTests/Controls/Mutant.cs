@@ -40,7 +40,9 @@ internal sealed record Mutant
             int found = text.Split(edit.Original).Length - 1;
             if (found != 1)
             {
-                throw new InvalidOperationException($"Mutant {Name}: its text is {found} times in {edit.File}, and not once:\n{edit.Original}");
+                throw new InvalidOperationException(
+                    $"Mutant {Name}: its text is {found} times in {edit.File}, and not once:\n{edit.Original}"
+                );
             }
 
             changed[edit.File] = text.Replace(edit.Original, edit.Replacement, StringComparison.Ordinal);

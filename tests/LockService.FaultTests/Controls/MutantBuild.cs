@@ -11,7 +11,14 @@ internal sealed class MutantBuild : IDisposable
 {
     /// <summary>What a build of the service needs beside its sources.</summary>
     private static readonly string[] s_settings =
-        ["Directory.Build.props", "Directory.Packages.props", "global.json", ".editorconfig", "BannedSymbols.txt", "docs/troubleshooting.md"];
+    [
+        "Directory.Build.props",
+        "Directory.Packages.props",
+        "global.json",
+        ".editorconfig",
+        "BannedSymbols.txt",
+        "docs/troubleshooting.md",
+    ];
 
     private readonly DirectoryInfo _copy = Directory.CreateTempSubdirectory("lockservice-mutants-");
     private readonly string _project;
@@ -20,7 +27,11 @@ internal sealed class MutantBuild : IDisposable
     internal MutantBuild(string project = "src/LockService.Api")
     {
         _project = project;
-        foreach (string file in Directory.EnumerateFiles(Repository.File("src"), "*", SearchOption.AllDirectories).Concat(s_settings.Select(Repository.File)))
+        foreach (
+            string file in Directory
+                .EnumerateFiles(Repository.File("src"), "*", SearchOption.AllDirectories)
+                .Concat(s_settings.Select(Repository.File))
+        )
         {
             string copy = Inside(Path.GetRelativePath(Repository.Root, file));
             Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
@@ -63,10 +74,24 @@ internal sealed class MutantBuild : IDisposable
     {
         string[] arguments =
         [
-            "build", Inside(_project), "-c", "Release", "-o", output, "--nologo", "-v", "quiet", "-nodeReuse:false",
-            "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:UseSharedCompilation=false", "-p:OneAssembly=true",
+            "build",
+            Inside(_project),
+            "-c",
+            "Release",
+            "-o",
+            output,
+            "--nologo",
+            "-v",
+            "quiet",
+            "-nodeReuse:false",
+            "-p:RunAnalyzers=false",
+            "-p:TreatWarningsAsErrors=false",
+            "-p:UseSharedCompilation=false",
+            "-p:OneAssembly=true",
         ];
-        using Process process = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true, WorkingDirectory = _copy.FullName })!;
+        using Process process = Process.Start(
+            new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true, WorkingDirectory = _copy.FullName }
+        )!;
         string printed = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)

@@ -18,7 +18,10 @@ internal static class Mutants
             Name = "queue-without-version",
             Guard = "A queue is written on the version on which its change was decided.",
             Checker = "log",
-            Edits = [new(Recipes + "Engine/DocumentKind.cs", "unit.SetData(path, Write(after), version)", "unit.Touch(path, Write(after))")],
+            Edits =
+            [
+                new(Recipes + "Engine/DocumentKind.cs", "unit.SetData(path, Write(after), version)", "unit.Touch(path, Write(after))"),
+            ],
         },
         new()
         {
@@ -51,7 +54,8 @@ internal static class Mutants
                 new(
                     Recipes + "Leases/TimedLeases.cs",
                     "(lease.Version, lease.Ttl, lease.Since, lease.Content, lease.Left) = (version, ttl, lease.SeenAt, null, null);",
-                    "(lease.Version, lease.Ttl, lease.Content, lease.Left) = (version, ttl, null, null);"),
+                    "(lease.Version, lease.Ttl, lease.Content, lease.Left) = (version, ttl, null, null);"
+                ),
             ],
         },
         new()
@@ -59,14 +63,28 @@ internal static class Mutants
             Name = "token-of-the-change-before",
             Guard = "The fencing token is the transaction of the grant.",
             Checker = "log",
-            Edits = [new(LeaseNodes, "caller.Grant(new HeldLease(grant.Lease, written.Zxid),", "caller.Grant(new HeldLease(grant.Lease, written.Zxid - 1),")],
+            Edits =
+            [
+                new(
+                    LeaseNodes,
+                    "caller.Grant(new HeldLease(grant.Lease, written.Zxid),",
+                    "caller.Grant(new HeldLease(grant.Lease, written.Zxid - 1),"
+                ),
+            ],
         },
         new()
         {
             Name = "waiter-that-stays",
             Guard = "Every way out of a wait leaves the queue.",
             Checker = "convergence",
-            Edits = [new(Recipes + "Leases/Acquisition.cs", "services.Calls.Run(() => LeaveAsync(caller, mayReturn: ", "services.Callers.Remove(caller); _ = new Func<Task>(() => LeaveAsync(caller, mayReturn: ")],
+            Edits =
+            [
+                new(
+                    Recipes + "Leases/Acquisition.cs",
+                    "services.Calls.Run(() => LeaveAsync(caller, mayReturn: ",
+                    "services.Callers.Remove(caller); _ = new Func<Task>(() => LeaveAsync(caller, mayReturn: "
+                ),
+            ],
         },
         new()
         {
@@ -81,7 +99,10 @@ internal static class Mutants
             Name = "open-as-soon-as-released",
             Guard = "A lock with a minimum hold stays closed until that is over, although it was released.",
             Checker = "jobs",
-            Edits = [new(Recipes + "Leases/LeaseServices.cs", "return age < holder.MinHoldMs ? ending with", "return age < 0 ? ending with")],
+            Edits =
+            [
+                new(Recipes + "Leases/LeaseServices.cs", "return age < holder.MinHoldMs ? ending with", "return age < 0 ? ending with"),
+            ],
         },
     ];
 
@@ -96,7 +117,11 @@ internal static class Mutants
             Nemeses = [(LinkNemeses.DropRepliesOfServers, 3), (ServerNemeses.KillFollower, 1)],
             Edits =
             [
-                new(Recipes + "Store/Commit/Batch.cs", "Transaction.SetData(marker, data, expectedVersion);", "Transaction.SetData(marker, data, -1);"),
+                new(
+                    Recipes + "Store/Commit/Batch.cs",
+                    "Transaction.SetData(marker, data, expectedVersion);",
+                    "Transaction.SetData(marker, data, -1);"
+                ),
             ],
         },
         new()
@@ -110,7 +135,8 @@ internal static class Mutants
                 new(
                     Recipes + "Store/Commit/PendingUnit.cs",
                     "new EffectUnknownException(\"ZooKeeper's answer was lost or did not come in time.\")",
-                    "new StoreUnavailableException(\"ZooKeeper's answer was lost or did not come in time.\")"),
+                    "new StoreUnavailableException(\"ZooKeeper's answer was lost or did not come in time.\")"
+                ),
             ],
         },
         new()
@@ -124,7 +150,8 @@ internal static class Mutants
                 new(
                     Recipes + "Store/Idempotency/OutcomeRecord.cs",
                     "$\"{parent}/{request.Shard}/{request.Digest}\";",
-                    "$\"{parent}/{request.Shard}/{request.Digest}{Guid.NewGuid():N}\";"),
+                    "$\"{parent}/{request.Shard}/{request.Digest}{Guid.NewGuid():N}\";"
+                ),
             ],
         },
     ];
@@ -148,7 +175,14 @@ internal static class Mutants
             Name = "groups-that-instances-do-not-share",
             Guard = "The first of a group that is leased takes the group's node: no instance leases another one until it is done with.",
             Checker = "queue",
-            Edits = [new(Recipes + "Queues/Messages/QueueTree.cs", "/{name.Group.AsSpan(0, 2)}/{name.Group}\"", "/{name.Group.AsSpan(0, 2)}/{name.Group}{name.Number}\"")],
+            Edits =
+            [
+                new(
+                    Recipes + "Queues/Messages/QueueTree.cs",
+                    "/{name.Group.AsSpan(0, 2)}/{name.Group}\"",
+                    "/{name.Group.AsSpan(0, 2)}/{name.Group}{name.Number}\""
+                ),
+            ],
         },
     ];
 
@@ -162,7 +196,11 @@ internal static class Mutants
             Checker = "partitions",
             Edits =
             [
-                new(Recipes + "Groups/PartitionAssignment.cs", "all.SelectMany(share => share.Held.Concat(share.Revoked))", "all.SelectMany(share => share.Held)"),
+                new(
+                    Recipes + "Groups/PartitionAssignment.cs",
+                    "all.SelectMany(share => share.Held.Concat(share.Revoked))",
+                    "all.SelectMany(share => share.Held)"
+                ),
             ],
         },
     ];
@@ -175,16 +213,23 @@ internal static class Mutants
             Name = "left-although-all-went-on",
             Guard = "A participant whose time is over, and who is not there any more, looks whether its generation has gone on with it.",
             Checker = "barriers",
-            Edits = [new(Recipes + "Barriers/BarrierArrival.cs", "if (step.State == ParticipantState.Over && _generation is not null", "if (step.State == ParticipantState.Doubtful && _generation is not null")],
+            Edits =
+            [
+                new(
+                    Recipes + "Barriers/BarrierArrival.cs",
+                    "if (step.State == ParticipantState.Over && _generation is not null",
+                    "if (step.State == ParticipantState.Doubtful && _generation is not null"
+                ),
+            ],
         },
     ];
 
     /// <summary>Lets others pass some of those who have to wait.</summary>
     internal static Edit[] OvertakenIf(string condition) =>
-    [
-        new(LeaseQueue, "!Fits(Waiters[0], [.. Holders])", "Waiters.Length == 0"),
-        new(LeaseQueue, "isOpen &= isNext || waiter.IsPaused;", $"isOpen &= isNext || waiter.IsPaused || {condition};"),
-    ];
+        [
+            new(LeaseQueue, "!Fits(Waiters[0], [.. Holders])", "Waiters.Length == 0"),
+            new(LeaseQueue, "isOpen &= isNext || waiter.IsPaused;", $"isOpen &= isNext || waiter.IsPaused || {condition};"),
+        ];
 
     internal static IReadOnlyList<Mutant> All { get; } = [.. s_locks, .. s_changes, .. s_queues, .. s_groups, .. s_barriers];
 }

@@ -27,40 +27,40 @@ internal static class ClockNemeses
     internal static INemesis InstanceBehind { get; } = OfInstance("an instance's clock an hour behind", -s_offset);
 
     private static Nemesis OfServer(string kind, TimeSpan offset) => new(kind, NemesisTarget.Servers, async (cluster, random, hurry) =>
-    {
-        TimeSpan time = Nemesis.Between(random, 1, 4);
-        await SetAsync([Nemesis.OneOf(random, cluster.ZooKeeper.Servers)], offset, () => Nemesis.HoldAsync(time, hurry));
-    });
+        {
+            TimeSpan time = Nemesis.Between(random, 1, 4);
+            await SetAsync([Nemesis.OneOf(random, cluster.ZooKeeper.Servers)], offset, () => Nemesis.HoldAsync(time, hurry));
+        });
 
     private static Nemesis OfLeader(string kind, TimeSpan offset) => new(kind, NemesisTarget.Servers, async (cluster, random, hurry) =>
-    {
-        TimeSpan time = Nemesis.Between(random, 3, 8);
-        IReadOnlyList<ZooKeeperServer> followers = await cluster.FollowersAsync(random, hurry);
-        await SetAsync(followers, offset, async () =>
         {
-            ZooKeeperServer leader = cluster.ZooKeeper.Servers.Except(followers).Single();
-            await ServerSteps.BreakAsync([leader], server => server.StopAsync(), TimeSpan.FromSeconds(1), hurry);
-            await Nemesis.HoldAsync(time, hurry);
+            TimeSpan time = Nemesis.Between(random, 3, 8);
+            IReadOnlyList<ZooKeeperServer> followers = await cluster.FollowersAsync(random, hurry);
+            await SetAsync(followers, offset, async () =>
+            {
+                ZooKeeperServer leader = cluster.ZooKeeper.Servers.Except(followers).Single();
+                await ServerSteps.BreakAsync([leader], server => server.StopAsync(), TimeSpan.FromSeconds(1), hurry);
+                await Nemesis.HoldAsync(time, hurry);
+            });
         });
-    });
 
     private static Nemesis OfInstance(string kind, TimeSpan offset) => new(kind, NemesisTarget.Instances, async (cluster, random, hurry) =>
-    {
-        Instance instance = InstanceNemeses.One(cluster, random);
-        TimeSpan time = Nemesis.Between(random, 1, 5);
-        int processId = 0;
-        try
         {
-            await InstanceNemeses.AwayAsync([instance], i => i.KillAsync(), TimeSpan.Zero, hurry, WallClock.OffBy(offset));
-            processId = instance.Process?.ProcessId ?? 0;
-            await Nemesis.HoldAsync(time, hurry);
-        }
-        finally
-        {
-            await InstanceNemeses.AwayAsync([instance], i => i.KillAsync(), TimeSpan.Zero, hurry);
-            WallClock.CleanUp(processId);
-        }
-    });
+            Instance instance = InstanceNemeses.One(cluster, random);
+            TimeSpan time = Nemesis.Between(random, 1, 5);
+            int processId = 0;
+            try
+            {
+                await InstanceNemeses.AwayAsync([instance], i => i.KillAsync(), TimeSpan.Zero, hurry, WallClock.OffBy(offset));
+                processId = instance.Process?.ProcessId ?? 0;
+                await Nemesis.HoldAsync(time, hurry);
+            }
+            finally
+            {
+                await InstanceNemeses.AwayAsync([instance], i => i.KillAsync(), TimeSpan.Zero, hurry);
+                WallClock.CleanUp(processId);
+            }
+        });
 
     private static async Task SetAsync(IReadOnlyList<ZooKeeperServer> servers, TimeSpan offset, Func<Task> meanwhile)
     {

@@ -38,15 +38,20 @@ public sealed class ClusterProbe : IAsyncLifetime
     /// <summary>Waits until all servers follow one leader, and all instances are ready.</summary>
     internal async Task WholeAsync()
     {
-        await Eventually.TrueAsync("three servers serve", async () => (await ModesAsync()).Order().SequenceEqual(["follower", "follower", "leader"]));
+        await Eventually.TrueAsync("three servers serve", async () =>
+            (await ModesAsync()).Order().SequenceEqual(["follower", "follower", "leader"])
+        );
         foreach (Instance instance in Cluster.Instances)
         {
-            await Eventually.TrueAsync($"instance {instance.Number} is ready", async () => await StatusAsync(instance, "/readyz") == HttpStatusCode.OK);
+            await Eventually.TrueAsync($"instance {instance.Number} is ready", async () =>
+                await StatusAsync(instance, "/readyz") == HttpStatusCode.OK
+            );
         }
     }
 
     /// <summary>What the servers say they are; the empty text for one that does not say.</summary>
-    internal async Task<string[]> ModesAsync() => await Task.WhenAll(Cluster.ZooKeeper.Servers.Select(async server => await server.ModeAsync() ?? ""));
+    internal async Task<string[]> ModesAsync() =>
+        await Task.WhenAll(Cluster.ZooKeeper.Servers.Select(async server => await server.ModeAsync() ?? ""));
 
     /// <summary>An instance's answer as its clients get it; null without one within a second.</summary>
     internal static async Task<HttpStatusCode?> StatusAsync(Instance instance, string path)
@@ -71,11 +76,14 @@ public sealed class ClusterProbe : IAsyncLifetime
     }
 
     /// <summary>The sessions that the instances tell of.</summary>
-    internal async Task<string[]> SessionsAsync() => await Task.WhenAll(Cluster.Instances.Select(async instance =>
-    {
-        using JsonDocument status = JsonDocument.Parse(await instance.Http.GetStringAsync(new Uri("/v1/status", UriKind.Relative)));
-        return status.RootElement.GetProperty("zooKeeper").GetProperty("sessionId").ToString();
-    }));
+    internal async Task<string[]> SessionsAsync() =>
+        await Task.WhenAll(
+            Cluster.Instances.Select(async instance =>
+            {
+                using JsonDocument status = JsonDocument.Parse(await instance.Http.GetStringAsync(new Uri("/v1/status", UriKind.Relative)));
+                return status.RootElement.GetProperty("zooKeeper").GetProperty("sessionId").ToString();
+            })
+        );
 }
 
 /// <summary>They share it, one after the other.</summary>

@@ -7,20 +7,36 @@ namespace LockService.FaultTests.Nemeses;
 internal static class DiskNemeses
 {
     /// <summary>Z19: one server cannot write.</summary>
-    internal static INemesis FullOnOne { get; } = new Nemesis("disk full on one server", NemesisTarget.Servers, (cluster, random, hurry) =>
-        FillAsync([Nemesis.OneOf(random, cluster.ZooKeeper.Servers)], Nemesis.Between(random, 1, 4), hurry));
+    internal static INemesis FullOnOne { get; } =
+        new Nemesis("disk full on one server", NemesisTarget.Servers, (cluster, random, hurry) =>
+            FillAsync([Nemesis.OneOf(random, cluster.ZooKeeper.Servers)], Nemesis.Between(random, 1, 4), hurry)
+        );
 
     /// <summary>Z19: nothing can be acknowledged.</summary>
-    internal static INemesis FullOnQuorum { get; } = new Nemesis("disk full on two servers", NemesisTarget.Servers, (cluster, random, hurry) =>
-        FillAsync(Nemesis.Shuffled(random, cluster.ZooKeeper.Servers)[..2], Nemesis.Between(random, 1, 4), hurry)) { EndsService = true };
+    internal static INemesis FullOnQuorum { get; } =
+        new Nemesis("disk full on two servers", NemesisTarget.Servers, (cluster, random, hurry) =>
+            FillAsync(Nemesis.Shuffled(random, cluster.ZooKeeper.Servers)[..2], Nemesis.Between(random, 1, 4), hurry)
+        )
+        {
+            EndsService = true,
+        };
 
     /// <summary>Z20: every write of one server takes up to 2 s longer.</summary>
-    internal static INemesis SlowOnOne { get; } = new Nemesis("slow fsync on one server", NemesisTarget.Servers, (cluster, random, hurry) =>
-        SlowAsync([Nemesis.OneOf(random, cluster.ZooKeeper.Servers)], Nemesis.Between(random, 0.1, 2), Nemesis.Between(random, 3, 7), hurry));
+    internal static INemesis SlowOnOne { get; } =
+        new Nemesis("slow fsync on one server", NemesisTarget.Servers, (cluster, random, hurry) =>
+            SlowAsync(
+                [Nemesis.OneOf(random, cluster.ZooKeeper.Servers)],
+                Nemesis.Between(random, 0.1, 2),
+                Nemesis.Between(random, 3, 7),
+                hurry
+            )
+        );
 
     /// <summary>Z10, Z20: every write takes up to 2 s longer.</summary>
-    internal static INemesis SlowOnAll { get; } = new Nemesis("slow fsync on all servers", NemesisTarget.Servers, (cluster, random, hurry) =>
-        SlowAsync(cluster.ZooKeeper.Servers, Nemesis.Between(random, 0.1, 2), Nemesis.Between(random, 3, 7), hurry));
+    internal static INemesis SlowOnAll { get; } =
+        new Nemesis("slow fsync on all servers", NemesisTarget.Servers, (cluster, random, hurry) =>
+            SlowAsync(cluster.ZooKeeper.Servers, Nemesis.Between(random, 0.1, 2), Nemesis.Between(random, 3, 7), hurry)
+        );
 
     /// <summary>
     /// No file of these servers may grow or be written to. Half a transaction is never written, since what is there is beyond the limit. They are
@@ -35,11 +51,13 @@ internal static class DiskNemeses
         }
         finally
         {
-            await Task.WhenAll(servers.Select(async server =>
-            {
-                await server.StopAsync();
-                await server.BringBackAsync();
-            }));
+            await Task.WhenAll(
+                servers.Select(async server =>
+                {
+                    await server.StopAsync();
+                    await server.BringBackAsync();
+                })
+            );
         }
     }
 
@@ -62,11 +80,22 @@ internal static class DiskNemeses
         }
     }
 
-    private static Process Trace(ZooKeeperServer server, TimeSpan delay) => Process.Start("strace",
-    [
-        "-f", "-qq", "-o", "/dev/null", "-p", $"{server.ProcessId}",
-        "-e", "trace=fsync,fdatasync", "-e", $"inject=fsync,fdatasync:delay_enter={(long)delay.TotalMicroseconds}",
-    ]);
+    private static Process Trace(ZooKeeperServer server, TimeSpan delay) =>
+        Process.Start(
+            "strace",
+            [
+                "-f",
+                "-qq",
+                "-o",
+                "/dev/null",
+                "-p",
+                $"{server.ProcessId}",
+                "-e",
+                "trace=fsync,fdatasync",
+                "-e",
+                $"inject=fsync,fdatasync:delay_enter={(long)delay.TotalMicroseconds}",
+            ]
+        );
 
     private static async Task RunAsync(string tool, params string[] arguments)
     {

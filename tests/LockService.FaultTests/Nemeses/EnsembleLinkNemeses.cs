@@ -22,26 +22,36 @@ internal static class EnsembleLinkNemeses
     internal static INemesis SilenceFollower { get; } = OfFollower("black hole from a follower to the others", ProxyDirections.ToServer);
 
     /// <summary>Z9: followers hear of everything two seconds late.</summary>
-    internal static INemesis DelayLeader { get; } = new Nemesis("delay of 2 s from the leader to its followers", NemesisTarget.Links, async (cluster, random, hurry) =>
-    {
-        TimeSpan time = Nemesis.Between(random, 4, 8);
-        ZooKeeperServer leader = await cluster.LeaderAsync(random, hurry);
-        await BreakAsync(cluster, leader, ProxyDirections.ToServer, (link, directions) => link.Delay(TimeSpan.FromSeconds(2), directions), time, hurry);
-    });
+    internal static INemesis DelayLeader { get; } =
+        new Nemesis("delay of 2 s from the leader to its followers", NemesisTarget.Links, async (cluster, random, hurry) =>
+        {
+            TimeSpan time = Nemesis.Between(random, 4, 8);
+            ZooKeeperServer leader = await cluster.LeaderAsync(random, hurry);
+            await BreakAsync(
+                cluster,
+                leader,
+                ProxyDirections.ToServer,
+                (link, directions) => link.Delay(TimeSpan.FromSeconds(2), directions),
+                time,
+                hurry
+            );
+        });
 
-    private static Nemesis OfLeader(string kind, ProxyDirections directions) => new(kind, NemesisTarget.Links, async (cluster, random, hurry) =>
-    {
-        TimeSpan time = Nemesis.Between(random, 6, 9);
-        ZooKeeperServer leader = await cluster.LeaderAsync(random, hurry);
-        await BreakAsync(cluster, leader, directions, (link, d) => link.Stall(d), time, hurry);
-    });
+    private static Nemesis OfLeader(string kind, ProxyDirections directions) =>
+        new(kind, NemesisTarget.Links, async (cluster, random, hurry) =>
+        {
+            TimeSpan time = Nemesis.Between(random, 6, 9);
+            ZooKeeperServer leader = await cluster.LeaderAsync(random, hurry);
+            await BreakAsync(cluster, leader, directions, (link, d) => link.Stall(d), time, hurry);
+        });
 
-    private static Nemesis OfFollower(string kind, ProxyDirections directions) => new(kind, NemesisTarget.Links, async (cluster, random, hurry) =>
-    {
-        TimeSpan time = Nemesis.Between(random, 2, 8);
-        ZooKeeperServer follower = await cluster.FollowerAsync(random, hurry);
-        await BreakAsync(cluster, follower, directions, (link, d) => link.Stall(d), time, hurry);
-    });
+    private static Nemesis OfFollower(string kind, ProxyDirections directions) =>
+        new(kind, NemesisTarget.Links, async (cluster, random, hurry) =>
+        {
+            TimeSpan time = Nemesis.Between(random, 2, 8);
+            ZooKeeperServer follower = await cluster.FollowerAsync(random, hurry);
+            await BreakAsync(cluster, follower, directions, (link, d) => link.Stall(d), time, hurry);
+        });
 
     /// <summary>Breaks what a server says to the others, what it hears, or both, whichever side connected.</summary>
     /// <param name="cluster">The cluster.</param>
@@ -51,7 +61,13 @@ internal static class EnsembleLinkNemeses
     /// <param name="time">For how long.</param>
     /// <param name="hurry">Shortens it.</param>
     private static Task BreakAsync(
-        FaultCluster cluster, ZooKeeperServer server, ProxyDirections directions, Action<Link, ProxyDirections> fault, TimeSpan time, CancellationToken hurry)
+        FaultCluster cluster,
+        ZooKeeperServer server,
+        ProxyDirections directions,
+        Action<Link, ProxyDirections> fault,
+        TimeSpan time,
+        CancellationToken hurry
+    )
     {
         ProxyDirections opposite = directions switch
         {

@@ -13,7 +13,13 @@ namespace LockService.FaultTests.Nemeses;
 /// <param name="clock">The time.</param>
 /// <param name="start">When the history began, as a timestamp of the clock.</param>
 internal sealed class FaultScheduler(
-    FaultCluster cluster, IReadOnlyList<(INemesis Nemesis, int Weight)> nemeses, Func<TimeSpan, Task> recovery, int seed, TimeProvider clock, long start)
+    FaultCluster cluster,
+    IReadOnlyList<(INemesis Nemesis, int Weight)> nemeses,
+    Func<TimeSpan, Task> recovery,
+    int seed,
+    TimeProvider clock,
+    long start
+)
 {
     private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(4);
@@ -32,7 +38,11 @@ internal sealed class FaultScheduler(
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task[] targets =
-            [.. nemeses.GroupBy(choice => choice.Nemesis.Target).Select(group => RunAsync([.. group], new Random((seed * s_targets) + (int)group.Key), end.Token))];
+        [
+            .. nemeses
+                .GroupBy(choice => choice.Nemesis.Target)
+                .Select(group => RunAsync([.. group], new Random((seed * s_targets) + (int)group.Key), end.Token)),
+        ];
 
         // One ends early only if it has failed, which is not to be told an hour later.
         await Task.WhenAny(targets.DefaultIfEmpty(Task.CompletedTask));

@@ -50,7 +50,8 @@ internal sealed class FaultTimeline
     /// time all leases anew is an outage, whatever the cause, such as an epoch that came to its end without a nemesis.
     /// </summary>
     internal IEnumerable<TimeSpan> BrokenUntil(TimeSpan since, TimeSpan until) =>
-        from broken in Faults.Select(fault => (From: fault.Began, To: fault.Ended))
+        from broken in Faults
+            .Select(fault => (From: fault.Began, To: fault.Ended))
             .Concat(Silences.Where(silence => silence.To - silence.From > s_outage))
             .Append((From: TimeSpan.Zero, To: WarmedUp))
         where broken.From < until && broken.To + Reconnecting > since

@@ -9,9 +9,22 @@ public sealed class HealingTests(ClusterProbe probe, ITestOutputHelper output)
 {
     private static readonly INemesis[] s_some =
     [
-        ServerNemeses.KillFollower, ServerNemeses.FreezeFollower, ServerNemeses.NoQuorum, DiskNemeses.FullOnQuorum, DiskNemeses.SlowOnOne, ClockNemeses.LeaderBehind,
-        InstanceNemeses.ShutDown, InstanceNemeses.KillAll, InstanceNemeses.CrashLoop, LinkNemeses.CutAllServers, LinkNemeses.SliceServers, LinkNemeses.SliceClients,
-        LinkNemeses.DropRepliesOfServers, LinkNemeses.SwizzleClog, EnsembleLinkNemeses.DeafenLeader, SessionNemeses.ExpireOne,
+        ServerNemeses.KillFollower,
+        ServerNemeses.FreezeFollower,
+        ServerNemeses.NoQuorum,
+        DiskNemeses.FullOnQuorum,
+        DiskNemeses.SlowOnOne,
+        ClockNemeses.LeaderBehind,
+        InstanceNemeses.ShutDown,
+        InstanceNemeses.KillAll,
+        InstanceNemeses.CrashLoop,
+        LinkNemeses.CutAllServers,
+        LinkNemeses.SliceServers,
+        LinkNemeses.SliceClients,
+        LinkNemeses.DropRepliesOfServers,
+        LinkNemeses.SwizzleClog,
+        EnsembleLinkNemeses.DeafenLeader,
+        SessionNemeses.ExpireOne,
     ];
 
     [Fact]

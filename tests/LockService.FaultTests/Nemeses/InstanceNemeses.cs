@@ -6,46 +6,61 @@ namespace LockService.FaultTests.Nemeses;
 internal static class InstanceNemeses
 {
     /// <summary>S1, S2: what it was about to answer is not answered; its waiters are gone with its sessions, its grants are not.</summary>
-    internal static INemesis Kill { get; } = new Nemesis("kill -9 of an instance", NemesisTarget.Instances, (cluster, random, hurry) =>
-        AwayAsync([One(cluster, random)], instance => instance.KillAsync(), Nemesis.Between(random, 0, 5), hurry));
+    internal static INemesis Kill { get; } =
+        new Nemesis("kill -9 of an instance", NemesisTarget.Instances, (cluster, random, hurry) =>
+            AwayAsync([One(cluster, random)], instance => instance.KillAsync(), Nemesis.Between(random, 0, 5), hurry)
+        );
 
     /// <summary>S7: it answers everybody, closes its sessions and leaves.</summary>
-    internal static INemesis ShutDown { get; } = new Nemesis("SIGTERM of an instance", NemesisTarget.Instances, (cluster, random, hurry) =>
-        AwayAsync([One(cluster, random)], instance => instance.ShutDownAsync(), Nemesis.Between(random, 0, 3), hurry));
+    internal static INemesis ShutDown { get; } =
+        new Nemesis("SIGTERM of an instance", NemesisTarget.Instances, (cluster, random, hurry) =>
+            AwayAsync([One(cluster, random)], instance => instance.ShutDownAsync(), Nemesis.Between(random, 0, 3), hurry)
+        );
 
     /// <summary>S3: longer than its sessions live; it wakes up with everything it believed then.</summary>
-    internal static INemesis Freeze { get; } = new Nemesis("SIGSTOP of an instance", NemesisTarget.Instances, (cluster, random, hurry) =>
-        FreezeAsync(One(cluster, random), Nemesis.Between(random, 5, 8), hurry));
+    internal static INemesis Freeze { get; } =
+        new Nemesis("SIGSTOP of an instance", NemesisTarget.Instances, (cluster, random, hurry) =>
+            FreezeAsync(One(cluster, random), Nemesis.Between(random, 5, 8), hurry)
+        );
 
     /// <summary>S4: shorter than its sessions live and about as long as leases do, so that it answers late what it knew before.</summary>
-    internal static INemesis FreezeBriefly { get; } = new Nemesis("SIGSTOP of an instance for about a lease", NemesisTarget.Instances, (cluster, random, hurry) =>
-        FreezeAsync(One(cluster, random), Nemesis.Between(random, 0.5, 3), hurry));
+    internal static INemesis FreezeBriefly { get; } =
+        new Nemesis("SIGSTOP of an instance for about a lease", NemesisTarget.Instances, (cluster, random, hurry) =>
+            FreezeAsync(One(cluster, random), Nemesis.Between(random, 0.5, 3), hurry)
+        );
 
     /// <summary>S8: one after the other, in good order, each as soon as the one before answers.</summary>
-    internal static INemesis RollingRestart { get; } = new Nemesis("rolling restart of all instances", NemesisTarget.Instances, async (cluster, random, hurry) =>
-    {
-        foreach (Instance instance in Nemesis.Shuffled(random, cluster.Instances))
+    internal static INemesis RollingRestart { get; } =
+        new Nemesis("rolling restart of all instances", NemesisTarget.Instances, async (cluster, random, hurry) =>
         {
-            if (!hurry.IsCancellationRequested)
+            foreach (Instance instance in Nemesis.Shuffled(random, cluster.Instances))
             {
-                await AwayAsync([instance], i => i.ShutDownAsync(), TimeSpan.Zero, hurry);
+                if (!hurry.IsCancellationRequested)
+                {
+                    await AwayAsync([instance], i => i.ShutDownAsync(), TimeSpan.Zero, hurry);
+                }
             }
-        }
-    });
+        });
 
     /// <summary>S1 for all at once: nobody times leases until one is back.</summary>
-    internal static INemesis KillAll { get; } = new Nemesis("kill -9 of all instances", NemesisTarget.Instances, (cluster, random, hurry) =>
-        AwayAsync(cluster.Instances, instance => instance.KillAsync(), Nemesis.Between(random, 0, 3), hurry)) { EndsService = true };
+    internal static INemesis KillAll { get; } =
+        new Nemesis("kill -9 of all instances", NemesisTarget.Instances, (cluster, random, hurry) =>
+            AwayAsync(cluster.Instances, instance => instance.KillAsync(), Nemesis.Between(random, 0, 3), hurry)
+        )
+        {
+            EndsService = true,
+        };
 
     /// <summary>S9: killed as soon as it answers, again and again.</summary>
-    internal static INemesis CrashLoop { get; } = new Nemesis("crash loop of an instance", NemesisTarget.Instances, async (cluster, random, hurry) =>
-    {
-        Instance instance = One(cluster, random);
-        for (int left = random.Next(3, 6); left > 0 && !hurry.IsCancellationRequested; left--)
+    internal static INemesis CrashLoop { get; } =
+        new Nemesis("crash loop of an instance", NemesisTarget.Instances, async (cluster, random, hurry) =>
         {
-            await AwayAsync([instance], i => i.KillAsync(), Nemesis.Between(random, 0, 0.3), hurry);
-        }
-    });
+            Instance instance = One(cluster, random);
+            for (int left = random.Next(3, 6); left > 0 && !hurry.IsCancellationRequested; left--)
+            {
+                await AwayAsync([instance], i => i.KillAsync(), Nemesis.Between(random, 0, 0.3), hurry);
+            }
+        });
 
     /// <summary>Ends instances and starts them again after a time.</summary>
     /// <param name="instances">Which.</param>
@@ -54,7 +69,12 @@ internal static class InstanceNemeses
     /// <param name="hurry">Shortens it.</param>
     /// <param name="environment">Of the processes that are started.</param>
     internal static async Task AwayAsync(
-        IReadOnlyList<Instance> instances, Func<Instance, Task> end, TimeSpan time, CancellationToken hurry, IReadOnlyList<string>? environment = null)
+        IReadOnlyList<Instance> instances,
+        Func<Instance, Task> end,
+        TimeSpan time,
+        CancellationToken hurry,
+        IReadOnlyList<string>? environment = null
+    )
     {
         try
         {

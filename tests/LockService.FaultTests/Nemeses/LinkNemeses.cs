@@ -16,7 +16,8 @@ internal static class LinkNemeses
     internal static INemesis Isolate { get; } = OnStore("instance isolated from all servers", link => link.Stall(), 5, 8);
 
     /// <summary>N3: what is sent to one server, and what it sends, does not arrive.</summary>
-    internal static INemesis BlackHoleOneServer { get; } = OnStore("black hole between instance and one server", link => link.Stall(), 1, 6, all: false);
+    internal static INemesis BlackHoleOneServer { get; } =
+        OnStore("black hole between instance and one server", link => link.Stall(), 1, 6, all: false);
 
     /// <summary>N4: the instance is not heard, but hears.</summary>
     internal static INemesis BlackHoleToServers { get; } =
@@ -27,43 +28,50 @@ internal static class LinkNemeses
         OnStore("black hole from servers to instance", link => link.Stall(ProxyDirections.ToClient), 1, 6);
 
     /// <summary>N9: 500 ms and 300 more or less, each way.</summary>
-    internal static INemesis DelayServers { get; } = new Nemesis("delay between instance and servers", NemesisTarget.Links, (cluster, random, hurry) =>
-    {
-        TimeSpan delay = Nemesis.Between(random, 0.2, 0.8);
-        return BreakAsync(InstanceNemeses.One(cluster, random).ToZooKeeper, link => link.Delay(delay), Nemesis.Between(random, 2, 6), hurry);
-    });
+    internal static INemesis DelayServers { get; } =
+        new Nemesis("delay between instance and servers", NemesisTarget.Links, (cluster, random, hurry) =>
+        {
+            TimeSpan delay = Nemesis.Between(random, 0.2, 0.8);
+            return BreakAsync(
+                InstanceNemeses.One(cluster, random).ToZooKeeper,
+                link => link.Delay(delay),
+                Nemesis.Between(random, 2, 6),
+                hurry
+            );
+        });
 
     /// <summary>N5: frames arrive byte by byte.</summary>
-    internal static INemesis SliceServers { get; } = OnStore("one byte at a time between instance and servers", link => link.SliceBytes(), 1, 5);
+    internal static INemesis SliceServers { get; } =
+        OnStore("one byte at a time between instance and servers", link => link.SliceBytes(), 1, 5);
 
     /// <summary>N1: what was asked for is done, and the answer is lost with the connection.</summary>
-    internal static INemesis DropRepliesOfServers { get; } = DropReplies("replies of servers dropped", (cluster, random) =>
-        InstanceNemeses.One(cluster, random).ToZooKeeper);
+    internal static INemesis DropRepliesOfServers { get; } =
+        DropReplies("replies of servers dropped", (cluster, random) => InstanceNemeses.One(cluster, random).ToZooKeeper);
 
     /// <summary>N10: all networks but the clients' stop one after the other, and come back in another order.</summary>
     internal static INemesis SwizzleClog { get; } = new Nemesis("swizzle-clog", NemesisTarget.Links, async (cluster, random, hurry) =>
-    {
-        Link[] links = Nemesis.Shuffled(random, cluster.Links.Except(cluster.Instances.Select(instance => instance.Front)));
-        Link[] back = Nemesis.Shuffled(random, links);
-        try
         {
-            foreach (Link link in links)
+            Link[] links = Nemesis.Shuffled(random, cluster.Links.Except(cluster.Instances.Select(instance => instance.Front)));
+            Link[] back = Nemesis.Shuffled(random, links);
+            try
             {
-                link.Stall();
-                await Nemesis.HoldAsync(Nemesis.Between(random, 0, 0.2), hurry);
-            }
+                foreach (Link link in links)
+                {
+                    link.Stall();
+                    await Nemesis.HoldAsync(Nemesis.Between(random, 0, 0.2), hurry);
+                }
 
-            foreach (Link link in back)
-            {
-                link.Heal();
-                await Nemesis.HoldAsync(Nemesis.Between(random, 0, 0.2), hurry);
+                foreach (Link link in back)
+                {
+                    link.Heal();
+                    await Nemesis.HoldAsync(Nemesis.Between(random, 0, 0.2), hurry);
+                }
             }
-        }
-        finally
-        {
-            Array.ForEach(links, link => link.Heal());
-        }
-    }) { EndsService = true };
+            finally
+            {
+                Array.ForEach(links, link => link.Heal());
+            }
+        }) { EndsService = true };
 
     /// <summary>N2, N11: clients lose their connections to an instance, and get no new ones.</summary>
     internal static INemesis CutClients { get; } = OnFront("clients cut from an instance", Cut, 0, 4);
@@ -76,18 +84,25 @@ internal static class LinkNemeses
         OnFront("black hole from an instance to clients", link => link.Stall(ProxyDirections.ToClient), 0.5, 4);
 
     /// <summary>C1: the instance does what clients ask, and they never hear of it.</summary>
-    internal static INemesis DropRepliesToClients { get; } = DropReplies("replies to clients dropped", (cluster, random) =>
-        [InstanceNemeses.One(cluster, random).Front]);
+    internal static INemesis DropRepliesToClients { get; } =
+        DropReplies("replies to clients dropped", (cluster, random) => [InstanceNemeses.One(cluster, random).Front]);
 
     /// <summary>N5: HTTP byte by byte.</summary>
-    internal static INemesis SliceClients { get; } = OnFront("one byte at a time between clients and an instance", link => link.SliceBytes(), 1, 5);
+    internal static INemesis SliceClients { get; } =
+        OnFront("one byte at a time between clients and an instance", link => link.SliceBytes(), 1, 5);
 
     /// <summary>N9: 500 ms and 300 more or less, each way.</summary>
-    internal static INemesis DelayClients { get; } = new Nemesis("delay between clients and an instance", NemesisTarget.Links, (cluster, random, hurry) =>
-    {
-        TimeSpan delay = Nemesis.Between(random, 0.2, 0.8);
-        return BreakAsync([InstanceNemeses.One(cluster, random).Front], link => link.Delay(delay), Nemesis.Between(random, 2, 6), hurry);
-    });
+    internal static INemesis DelayClients { get; } =
+        new Nemesis("delay between clients and an instance", NemesisTarget.Links, (cluster, random, hurry) =>
+        {
+            TimeSpan delay = Nemesis.Between(random, 0.2, 0.8);
+            return BreakAsync(
+                [InstanceNemeses.One(cluster, random).Front],
+                link => link.Delay(delay),
+                Nemesis.Between(random, 2, 6),
+                hurry
+            );
+        });
 
     /// <summary>Breaks links, leaves them so for a time, and heals them.</summary>
     /// <param name="links">Which.</param>
@@ -95,7 +110,13 @@ internal static class LinkNemeses
     /// <param name="time">For how long.</param>
     /// <param name="hurry">Shortens it.</param>
     /// <param name="cut">Whether the connections end then, with all that was held back.</param>
-    internal static async Task BreakAsync(IReadOnlyList<Link> links, Action<Link> fault, TimeSpan time, CancellationToken hurry, bool cut = false)
+    internal static async Task BreakAsync(
+        IReadOnlyList<Link> links,
+        Action<Link> fault,
+        TimeSpan time,
+        CancellationToken hurry,
+        bool cut = false
+    )
     {
         try
         {
@@ -126,7 +147,8 @@ internal static class LinkNemeses
 
     private static Nemesis OnFront(string kind, Action<Link> fault, double fromSeconds, double toSeconds) =>
         new(kind, NemesisTarget.Links, (cluster, random, hurry) =>
-            BreakAsync([InstanceNemeses.One(cluster, random).Front], fault, Nemesis.Between(random, fromSeconds, toSeconds), hurry));
+            BreakAsync([InstanceNemeses.One(cluster, random).Front], fault, Nemesis.Between(random, fromSeconds, toSeconds), hurry)
+        );
 
     private static Nemesis DropReplies(string kind, Func<FaultCluster, Random, IReadOnlyList<Link>> choose) =>
         new(kind, NemesisTarget.Links, async (cluster, random, hurry) =>

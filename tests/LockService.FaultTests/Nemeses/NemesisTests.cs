@@ -37,8 +37,11 @@ public sealed class NemesisTests(ClusterProbe probe)
     {
         // Whom they elect next may be the same one, since votes do not all pass the links.
         ZooKeeperServer leader = await LeaderAsync();
-        await probe.StrikeAsync(EnsembleLinkNemeses.PartitionLeader, () => Eventually.TrueAsync(
-            "the leader serves nobody", async () => (await leader.AskAsync("srvr")).Contains("not currently serving", StringComparison.Ordinal)));
+        await probe.StrikeAsync(EnsembleLinkNemeses.PartitionLeader, () =>
+            Eventually.TrueAsync("the leader serves nobody", async () =>
+                (await leader.AskAsync("srvr")).Contains("not currently serving", StringComparison.Ordinal)
+            )
+        );
     }
 
     [Fact]
@@ -91,10 +94,12 @@ public sealed class NemesisTests(ClusterProbe probe)
 
     [Fact]
     public async Task An_isolated_instance_lives_and_is_not_ready() => await probe.StrikeAsync(LinkNemeses.Isolate, async () =>
-    {
-        await Eventually.TrueAsync("one is not ready", async () => await probe.CountAsync("/readyz", HttpStatusCode.ServiceUnavailable) == 1);
-        Assert.Equal(FaultCluster.Size, await probe.CountAsync("/livez", HttpStatusCode.OK));
-    });
+        {
+            await Eventually.TrueAsync("one is not ready", async () =>
+                await probe.CountAsync("/readyz", HttpStatusCode.ServiceUnavailable) == 1
+            );
+            Assert.Equal(FaultCluster.Size, await probe.CountAsync("/livez", HttpStatusCode.OK));
+        });
 
     [Fact]
     public async Task Clients_do_not_reach_an_instance_they_are_cut_from() =>
@@ -159,7 +164,8 @@ public sealed class NemesisTests(ClusterProbe probe)
         Assert.Equal(before, await probe.SessionsAsync());
 
         await probe.StrikeAsync(SessionNemeses.ExpireAll, () =>
-            Eventually.TrueAsync("one instance has another session", async () => before.Except(await probe.SessionsAsync()).Count() == 1));
+            Eventually.TrueAsync("one instance has another session", async () => before.Except(await probe.SessionsAsync()).Count() == 1)
+        );
     }
 
     private async Task<ZooKeeperServer> LeaderAsync() => await probe.Cluster.LeaderAsync(new Random(1), s_calm);
@@ -169,17 +175,17 @@ public sealed class NemesisTests(ClusterProbe probe)
     private int[] Processes() => [.. probe.Cluster.Instances.Select(instance => instance.Process!.ProcessId)];
 
     private Task AnotherLeadsAsync(ZooKeeperServer than) => Eventually.TrueAsync("another server leads", async () =>
-    {
-        foreach (ZooKeeperServer server in probe.Cluster.ZooKeeper.Servers.Where(server => server != than))
         {
-            if (await server.ModeAsync() == "leader")
+            foreach (ZooKeeperServer server in probe.Cluster.ZooKeeper.Servers.Where(server => server != than))
             {
-                return true;
+                if (await server.ModeAsync() == "leader")
+                {
+                    return true;
+                }
             }
-        }
 
-        return false;
-    });
+            return false;
+        });
 
     private Task OneIsGoneAsync(string path) =>
         Eventually.TrueAsync("one instance does not answer", async () => await probe.CountAsync(path, null) == 1);

@@ -39,7 +39,11 @@ internal static class ServerSteps
         Nemesis.OneOf(random, await cluster.FollowersAsync(random, hurry));
 
     /// <summary>Those that do not lead.</summary>
-    internal static async Task<IReadOnlyList<ZooKeeperServer>> FollowersAsync(this FaultCluster cluster, Random random, CancellationToken hurry)
+    internal static async Task<IReadOnlyList<ZooKeeperServer>> FollowersAsync(
+        this FaultCluster cluster,
+        Random random,
+        CancellationToken hurry
+    )
     {
         ZooKeeperServer leader = await cluster.LeaderAsync(random, hurry);
         return [.. cluster.ZooKeeper.Servers.Where(server => server != leader)];
@@ -50,7 +54,11 @@ internal static class ServerSteps
 
     /// <summary>Breaks servers, leaves them so for a time, and brings them back.</summary>
     internal static async Task BreakAsync(
-        IReadOnlyList<ZooKeeperServer> servers, Func<ZooKeeperServer, Task> fault, TimeSpan time, CancellationToken hurry)
+        IReadOnlyList<ZooKeeperServer> servers,
+        Func<ZooKeeperServer, Task> fault,
+        TimeSpan time,
+        CancellationToken hurry
+    )
     {
         try
         {
@@ -76,7 +84,12 @@ internal static class ServerSteps
                 throw new InvalidOperationException($"ZooKeeper on port {server.Port} ends whenever it is started.\n{server.LogTail()}");
             }
 
-            await (ended ? server.RelaunchAsync() : server.IsFrozen ? server.ThawAsync() : server.IsRunning ? Task.CompletedTask : server.LaunchAsync());
+            await (
+                ended ? server.RelaunchAsync()
+                : server.IsFrozen ? server.ThawAsync()
+                : server.IsRunning ? Task.CompletedTask
+                : server.LaunchAsync()
+            );
             if (await server.ModeAsync() is not null || (!ended && TimeProvider.System.GetElapsedTime(start) > s_return))
             {
                 return;

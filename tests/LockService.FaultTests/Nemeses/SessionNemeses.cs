@@ -9,22 +9,31 @@ namespace LockService.FaultTests.Nemeses;
 internal static class SessionNemeses
 {
     /// <summary>Z11: one of them; its waiters lose their places, and whatever it had in flight is open.</summary>
-    internal static INemesis ExpireOne { get; } = new Nemesis("expiry of one session", NemesisTarget.Sessions, async (cluster, random, hurry) =>
-    {
-        IReadOnlyList<StoreSession> sessions = SessionsOf(InstanceNemeses.One(cluster, random));
-        if (sessions.Count > 0)
+    internal static INemesis ExpireOne { get; } =
+        new Nemesis("expiry of one session", NemesisTarget.Sessions, async (cluster, random, hurry) =>
         {
-            await ExpireAsync(cluster, Nemesis.OneOf(random, sessions), hurry);
-        }
-    });
+            IReadOnlyList<StoreSession> sessions = SessionsOf(InstanceNemeses.One(cluster, random));
+            if (sessions.Count > 0)
+            {
+                await ExpireAsync(cluster, Nemesis.OneOf(random, sessions), hurry);
+            }
+        });
 
     /// <summary>Z11, N15: all of an instance at once.</summary>
-    internal static INemesis ExpireAll { get; } = new Nemesis("expiry of all sessions of an instance", NemesisTarget.Sessions, (cluster, random, hurry) =>
-        Task.WhenAll(SessionsOf(InstanceNemeses.One(cluster, random)).Select(session => ExpireAsync(cluster, session, hurry))));
+    internal static INemesis ExpireAll { get; } =
+        new Nemesis("expiry of all sessions of an instance", NemesisTarget.Sessions, (cluster, random, hurry) =>
+            Task.WhenAll(SessionsOf(InstanceNemeses.One(cluster, random)).Select(session => ExpireAsync(cluster, session, hurry)))
+        );
 
     /// <summary>The sessions that an instance uses now.</summary>
     internal static IReadOnlyList<StoreSession> SessionsOf(Instance instance) =>
-        [.. instance.ToZooKeeper.SelectMany(link => link.Greetings).Select(StoreSession.Parse).OfType<StoreSession>().DistinctBy(session => session.Id)];
+        [
+            .. instance
+                .ToZooKeeper.SelectMany(link => link.Greetings)
+                .Select(StoreSession.Parse)
+                .OfType<StoreSession>()
+                .DistinctBy(session => session.Id),
+        ];
 
     /// <summary>Ends a session by any server that will do it soon; none does while there is no quorum.</summary>
     private static async Task ExpireAsync(FaultCluster cluster, StoreSession session, CancellationToken hurry)
@@ -67,7 +76,8 @@ internal sealed record StoreSession(long Id, byte[] Password)
         const int id = 12;
         const int length = 20;
         const int password = 24;
-        return greeting.Length >= password + PasswordLength
+        return
+            greeting.Length >= password + PasswordLength
             && BinaryPrimitives.ReadInt32BigEndian(greeting.AsSpan(timeout)) > 0
             && BinaryPrimitives.ReadInt32BigEndian(greeting.AsSpan(length)) == PasswordLength
             ? new StoreSession(BinaryPrimitives.ReadInt64BigEndian(greeting.AsSpan(id)), greeting[password..(password + PasswordLength)])

@@ -18,10 +18,10 @@ public sealed class ToolTests(ClusterProbe probe)
         await using ZooKeeperClient client = probe.Cluster.Client();
         int before = ErrorsOfLogWriters();
         await probe.StrikeAsync(DiskNemeses.FullOnOne, () => Eventually.TrueAsync("a log cannot be written", async () =>
-        {
-            await WritesAsync(client);
-            return ErrorsOfLogWriters() > before;
-        }));
+            {
+                await WritesAsync(client);
+                return ErrorsOfLogWriters() > before;
+            }));
         await Eventually.TrueAsync("the servers can be written to again", () => WritesAsync(client));
     }
 
@@ -30,11 +30,11 @@ public sealed class ToolTests(ClusterProbe probe)
     {
         await using ZooKeeperClient client = probe.Cluster.Client();
         await probe.StrikeAsync(DiskNemeses.SlowOnAll, () => Eventually.TrueAsync("a write takes long", async () =>
-        {
-            long start = TimeProvider.System.GetTimestamp();
-            await client.SetDataAsync("/", default, -1);
-            return TimeProvider.System.GetElapsedTime(start) > TimeSpan.FromSeconds(0.4);
-        }));
+            {
+                long start = TimeProvider.System.GetTimestamp();
+                await client.SetDataAsync("/", default, -1);
+                return TimeProvider.System.GetElapsedTime(start) > TimeSpan.FromSeconds(0.4);
+            }));
     }
 
     [Theory]
@@ -44,8 +44,9 @@ public sealed class ToolTests(ClusterProbe probe)
     {
         INemesis nemesis = hours > 0 ? ClockNemeses.ServerAhead : ClockNemeses.ServerBehind;
         string[] before = Lines();
-        await probe.StrikeAsync(nemesis, () => Eventually.TrueAsync(
-            "a server logs another hour", () => Lines().Except(before).Any(line => IsOff(LoggedAt(line), hours))));
+        await probe.StrikeAsync(nemesis, () =>
+            Eventually.TrueAsync("a server logs another hour", () => Lines().Except(before).Any(line => IsOff(LoggedAt(line), hours)))
+        );
     }
 
     [Theory]
@@ -55,49 +56,49 @@ public sealed class ToolTests(ClusterProbe probe)
     {
         INemesis nemesis = hours > 0 ? ClockNemeses.InstanceAhead : ClockNemeses.InstanceBehind;
         await probe.StrikeAsync(nemesis, () => Eventually.TrueAsync("an instance tells another hour", async () =>
-        {
-            foreach (Instance instance in probe.Cluster.Instances.Where(instance => instance.Process is not null))
             {
-                try
+                foreach (Instance instance in probe.Cluster.Instances.Where(instance => instance.Process is not null))
                 {
-                    using HttpResponseMessage answer = await instance.Http.GetAsync(new Uri("/livez", UriKind.Relative));
-                    if (IsOff(answer.Headers.Date?.UtcDateTime, hours))
+                    try
                     {
-                        return true;
+                        using HttpResponseMessage answer = await instance.Http.GetAsync(new Uri("/livez", UriKind.Relative));
+                        if (IsOff(answer.Headers.Date?.UtcDateTime, hours))
+                        {
+                            return true;
+                        }
+                    }
+                    catch (HttpRequestException)
+                    {
+                        // It is being restarted.
                     }
                 }
-                catch (HttpRequestException)
-                {
-                    // It is being restarted.
-                }
-            }
 
-            return false;
-        }));
+                return false;
+            }));
     }
 
     [Fact]
     public async Task A_server_with_a_limit_of_one_connection_lets_in_no_more()
     {
         await probe.StrikeAsync(ServerNemeses.OneConnection, () => Eventually.TrueAsync("a server has too many connections", async () =>
-        {
-            foreach (ZooKeeperServer server in probe.Cluster.ZooKeeper.Servers)
             {
-                using var first = new System.Net.Sockets.TcpClient();
-                try
+                foreach (ZooKeeperServer server in probe.Cluster.ZooKeeper.Servers)
                 {
-                    // It stays open, so that the second one finds it there.
-                    await first.ConnectAsync("127.0.0.1", server.Port);
-                    await server.ModeAsync();
+                    using var first = new System.Net.Sockets.TcpClient();
+                    try
+                    {
+                        // It stays open, so that the second one finds it there.
+                        await first.ConnectAsync("127.0.0.1", server.Port);
+                        await server.ModeAsync();
+                    }
+                    catch (System.Net.Sockets.SocketException)
+                    {
+                        // The server is being started again.
+                    }
                 }
-                catch (System.Net.Sockets.SocketException)
-                {
-                    // The server is being started again.
-                }
-            }
 
-            return Lines().Any(line => line.Contains("Too many connections from", StringComparison.Ordinal));
-        }));
+                return Lines().Any(line => line.Contains("Too many connections from", StringComparison.Ordinal));
+            }));
     }
 
     [Fact]
@@ -112,7 +113,8 @@ public sealed class ToolTests(ClusterProbe probe)
                 await ServerNemeses.RollOver.StrikeAsync(probe.Cluster, new Random(1), CancellationToken.None);
                 return Lines().Any(line => line.Contains("rolled over", StringComparison.Ordinal));
             },
-            TimeSpan.FromMinutes(3));
+            TimeSpan.FromMinutes(3)
+        );
         Assert.Equal(processes, probe.Cluster.ZooKeeper.Servers.Select(server => server.ProcessId));
         await probe.WholeAsync();
     }
@@ -125,11 +127,17 @@ public sealed class ToolTests(ClusterProbe probe)
 
     /// <summary>When a line was logged, by the server's clock; null if the line is part of another one.</summary>
     private static DateTime? LoggedAt(string line) =>
-        DateTime.TryParse(line.Split('[')[0], CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal | DateTimeStyles.AdjustToUniversal, out DateTime time)
+        DateTime.TryParse(
+            line.Split('[')[0],
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeLocal | DateTimeStyles.AdjustToUniversal,
+            out DateTime time
+        )
             ? time
             : null;
 
-    private int ErrorsOfLogWriters() => Lines().Count(line => line.Contains("java.io.IOException: File too large", StringComparison.Ordinal));
+    private int ErrorsOfLogWriters() =>
+        Lines().Count(line => line.Contains("java.io.IOException: File too large", StringComparison.Ordinal));
 
     private string[] Lines() => [.. probe.Cluster.ZooKeeper.Servers.SelectMany(server => server.Log)];
 

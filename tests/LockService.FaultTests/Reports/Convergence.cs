@@ -47,33 +47,49 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
     internal async Task ServeAgainAsync(StorePulse store)
     {
         long begin = clock.GetTimestamp();
-        TimeSpan[] times = await Task.WhenAll(cluster.Instances.Select(async instance =>
-        {
-            await Eventually.TrueAsync($"instance {instance.Number} is ready", () => AnswersAsync(instance, HttpMethod.Get, "/readyz"), s_patience);
-            await Eventually.TrueAsync($"instance {instance.Number} writes", () => AnswersAsync(instance, HttpMethod.Post, "/v1/counters/pulse/increment"), s_patience);
-            return clock.GetElapsedTime(begin);
-        }));
-        Expect("ready and writing again s", times.Max().TotalSeconds, (s_service + await store.SilentAsync(begin, times.Max())).TotalSeconds);
+        TimeSpan[] times = await Task.WhenAll(
+            cluster.Instances.Select(async instance =>
+            {
+                await Eventually.TrueAsync(
+                    $"instance {instance.Number} is ready",
+                    () => AnswersAsync(instance, HttpMethod.Get, "/readyz"),
+                    s_patience
+                );
+                await Eventually.TrueAsync(
+                    $"instance {instance.Number} writes",
+                    () => AnswersAsync(instance, HttpMethod.Post, "/v1/counters/pulse/increment"),
+                    s_patience
+                );
+                return clock.GetElapsedTime(begin);
+            })
+        );
+        Expect(
+            "ready and writing again s",
+            times.Max().TotalSeconds,
+            (s_service + await store.SilentAsync(begin, times.Max())).TotalSeconds
+        );
     }
 
     /// <summary>Waits until the service has nothing left of what the clients did.</summary>
     internal async Task SettleAsync(IReadOnlyList<IWorkload> workloads)
     {
         long begin = clock.GetTimestamp();
-        await Task.WhenAll(workloads.Select(async workload =>
-        {
-            try
+        await Task.WhenAll(
+            workloads.Select(async workload =>
             {
-                await Eventually.TrueAsync($"nothing is left of {workload.Name}", workload.HasSettledAsync, s_patience);
-            }
-            catch (TimeoutException e)
-            {
-                lock (_violations)
+                try
                 {
-                    _violations.Add(e.Message);
+                    await Eventually.TrueAsync($"nothing is left of {workload.Name}", workload.HasSettledAsync, s_patience);
                 }
-            }
-        }));
+                catch (TimeoutException e)
+                {
+                    lock (_violations)
+                    {
+                        _violations.Add(e.Message);
+                    }
+                }
+            })
+        );
         Expect("settled s", clock.GetElapsedTime(begin).TotalSeconds, s_settling.TotalSeconds);
     }
 
@@ -134,8 +150,12 @@ internal sealed class Convergence(FaultCluster cluster, TimeProvider clock)
         long?[] living = [.. (await OwnersAsync("/lockservice/instances")).Select(node => node.Session)];
         return [.. (await OwnersAsync("/lockservice/places")).Where(node => !living.Contains(node.Session)).Select(node => node.Path)];
 
-        async Task<(string Path, long? Session)[]> OwnersAsync(string folder) => await Task.WhenAll(((await client.GetChildrenAsync(folder))?.Names ?? [])
-            .Select(async name => ($"{folder}/{name}", (await client.ExistsAsync($"{folder}/{name}"))?.EphemeralOwner)));
+        async Task<(string Path, long? Session)[]> OwnersAsync(string folder) =>
+            await Task.WhenAll(
+                ((await client.GetChildrenAsync(folder))?.Names ?? []).Select(async name =>
+                    ($"{folder}/{name}", (await client.ExistsAsync($"{folder}/{name}"))?.EphemeralOwner)
+                )
+            );
     }
 
     private static async Task<bool> AnswersAsync(Instance instance, HttpMethod method, string path)

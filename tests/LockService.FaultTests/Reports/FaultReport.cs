@@ -39,21 +39,30 @@ internal sealed record FaultReport
     internal required IReadOnlyList<CheckReport> Reports { get; init; }
 
     /// <summary>All broken promises.</summary>
-    internal IReadOnlyList<string> Violations => [.. Reports.SelectMany(report => report.Violations.Select(violation => $"{report.Checker}: {violation}"))];
+    internal IReadOnlyList<string> Violations =>
+        [.. Reports.SelectMany(report => report.Violations.Select(violation => $"{report.Checker}: {violation}"))];
 
     /// <inheritdoc/>
     public override string ToString() => string.Join('\n', Lines());
 
     private IEnumerable<string> Lines()
     {
-        yield return Goals.Text($"Seed {Seed}: {Operations.Values.Sum()} operations and {Recoveries.Count} faults in {Faulty.TotalSeconds:0} s on {Store}, {Violations.Count} violations.");
-        yield return Goals.Text($"Operations: {string.Join(", ", Operations.Select(o => $"{o.Key} {o.Value}"))}; besides {Pulses} writes that measure the service.");
+        yield return Goals.Text(
+            $"Seed {Seed}: {Operations.Values.Sum()} operations and {Recoveries.Count} faults in {Faulty.TotalSeconds:0} s on {Store}, {Violations.Count} violations."
+        );
+        yield return Goals.Text(
+            $"Operations: {string.Join(", ", Operations.Select(o => $"{o.Key} {o.Value}"))}; besides {Pulses} writes that measure the service."
+        );
         yield return Goals.Text($"Instances were killed {Kills} times.");
         yield return Goals.Text($"Through sockets: {Sockets.Requests} requests; {Sockets.Opened} sockets were opened for them.");
-        yield return Goals.Text($"ZooKeeper was silent though nothing was broken: {Silences.Count} times, {Silences.Sum(s => s.TotalMilliseconds):0} ms in all, {Silences.Select(s => s.TotalMilliseconds).DefaultIfEmpty().Max():0} ms at most.");
+        yield return Goals.Text(
+            $"ZooKeeper was silent though nothing was broken: {Silences.Count} times, {Silences.Sum(s => s.TotalMilliseconds):0} ms in all, {Silences.Select(s => s.TotalMilliseconds).DefaultIfEmpty().Max():0} ms at most."
+        );
         foreach ((string workload, IReadOnlyDictionary<string, int> settled) in Unknown)
         {
-            yield return Goals.Text($"Unknown outcomes of {workload}: {(settled.Count == 0 ? "none" : string.Join(", ", settled.Select(s => $"{s.Key} {s.Value}")))}.");
+            yield return Goals.Text(
+                $"Unknown outcomes of {workload}: {(settled.Count == 0 ? "none" : string.Join(", ", settled.Select(s => $"{s.Key} {s.Value}")))}."
+            );
         }
 
         foreach (CheckReport report in Reports)
@@ -64,7 +73,11 @@ internal sealed record FaultReport
         yield return "";
         yield return "Fault | times | alone | no write by anybody, p50 ms | p99 ms | all instances write again after, p50 ms | p99 ms";
         yield return "--- | --: | --: | --: | --: | --: | --:";
-        foreach (IGrouping<(NemesisTarget Target, string Kind), Recovery> same in Recoveries.GroupBy(r => (r.Fault.Target, r.Fault.Kind)).OrderBy(g => g.Key))
+        foreach (
+            IGrouping<(NemesisTarget Target, string Kind), Recovery> same in Recoveries
+                .GroupBy(r => (r.Fault.Target, r.Fault.Kind))
+                .OrderBy(g => g.Key)
+        )
         {
             yield return Row(same.Key.Kind, [.. same]);
         }
@@ -85,6 +98,7 @@ internal sealed record FaultReport
         double[] silences = Goals.Sorted(counted.Select(recovery => recovery.Silence));
         double[] all = Goals.Sorted(counted.Select(recovery => recovery.UntilAllWrite));
         return Goals.Text(
-            $"{kind} | {recoveries.Count} | {alone.Length} | {Goals.Percentile(silences, 0.5):0} | {Goals.Percentile(silences, 0.99):0} | {Goals.Percentile(all, 0.5):0} | {Goals.Percentile(all, 0.99):0}");
+            $"{kind} | {recoveries.Count} | {alone.Length} | {Goals.Percentile(silences, 0.5):0} | {Goals.Percentile(silences, 0.99):0} | {Goals.Percentile(all, 0.5):0} | {Goals.Percentile(all, 0.99):0}"
+        );
     }
 }

@@ -19,5 +19,10 @@ internal readonly record struct Footprint(long ResidentKiB, int Handles, int Thr
     public override string ToString() => $"{ResidentKiB / 1024} MiB, {Handles} handles, {Threads} threads";
 
     private static long Number(string[] status, string name) =>
-        long.Parse(status.First(line => line.StartsWith(name, StringComparison.Ordinal))[name.Length..].Replace("kB", "", StringComparison.Ordinal), CultureInfo.InvariantCulture);
+        long.Parse(
+            status
+                .First(line => line.StartsWith(name, StringComparison.Ordinal))[name.Length..]
+                .Replace("kB", "", StringComparison.Ordinal),
+            CultureInfo.InvariantCulture
+        );
 }

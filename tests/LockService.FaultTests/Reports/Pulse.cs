@@ -40,11 +40,12 @@ internal sealed class Pulse(FaultCluster cluster, TimeProvider clock, long start
 
     /// <summary>See <see cref="FaultTimeline.Stalls"/>.</summary>
     internal IReadOnlyList<(TimeSpan From, TimeSpan To)> Stalls() =>
-    [
-        .. _written.Select(times => times.Order().ToArray())
-            .SelectMany(times => times.Zip(times.Skip(1)))
-            .Where(pair => pair.Second - pair.First > s_stall),
-    ];
+        [
+            .. _written
+                .Select(times => times.Order().ToArray())
+                .SelectMany(times => times.Zip(times.Skip(1)))
+                .Where(pair => pair.Second - pair.First > s_stall),
+        ];
 
     /// <summary>What each fault did to those who write.</summary>
     internal IReadOnlyList<Recovery> After(IEnumerable<Fault> faults)
@@ -74,7 +75,12 @@ internal sealed class Pulse(FaultCluster cluster, TimeProvider clock, long start
 
     private static TimeSpan? UntilAllWrite(TimeSpan[][] each, Fault fault)
     {
-        TimeSpan[] firsts = [.. each.Select(times => (times, at: FirstAfter(times, fault.Ended))).Where(f => f.at < f.times.Length).Select(f => f.times[f.at])];
+        TimeSpan[] firsts =
+        [
+            .. each.Select(times => (times, at: FirstAfter(times, fault.Ended)))
+                .Where(f => f.at < f.times.Length)
+                .Select(f => f.times[f.at]),
+        ];
         return firsts.Length == each.Length ? firsts.Max() - fault.Ended : null;
     }
 

@@ -48,7 +48,11 @@ internal sealed class StorePulse(FaultCluster cluster, TimeProvider clock, long 
     internal async Task<TimeSpan> SilentAsync(long begin, TimeSpan length)
     {
         TimeSpan from = clock.GetElapsedTime(start, begin);
-        await Eventually.TrueAsync("ZooKeeper acknowledges a write", () => _written.LastOrDefault() >= from + length, TimeSpan.FromMinutes(3));
+        await Eventually.TrueAsync(
+            "ZooKeeper acknowledges a write",
+            () => _written.LastOrDefault() >= from + length,
+            TimeSpan.FromMinutes(3)
+        );
         return LeaseAllowance.Silent(Silences(), from, from + length);
     }
 

@@ -61,7 +61,12 @@ internal sealed class BarrierFaultWorkload(ServiceCaller caller, long start, int
     {
         string participant = string.Create(CultureInfo.InvariantCulture, $"p-{Interlocked.Increment(ref _arrivals)}");
         var wait = TimeSpan.FromMilliseconds(random.Next(100, 4_000));
-        var body = new { participant, parties, waitMs = (long)wait.TotalMilliseconds };
+        var body = new
+        {
+            participant,
+            parties,
+            waitMs = (long)wait.TotalMilliseconds,
+        };
         bool insists = random.Next(3) == 0;
         int copies = insists && random.Next(5) == 0 ? 2 : 1;
         int instance = random.Next(caller.Count);
@@ -72,26 +77,60 @@ internal sealed class BarrierFaultWorkload(ServiceCaller caller, long start, int
         }
 
         TimeSpan invoked = _history.Now;
-        SettledReply[] settled = await Task.WhenAll(Enumerable.Range(0, copies).Select(async copy => insists
-            ? await caller.SettleAsync(instance + copy, $"{path}/arrive", body, participant, giveUp, wait: wait)
-            : new SettledReply(await caller.PostAsync(instance, $"{path}/arrive", body, key: null, wait, hangUp.Token), WasOpen: false)));
+        SettledReply[] settled = await Task.WhenAll(
+            Enumerable
+                .Range(0, copies)
+                .Select(async copy =>
+                    insists
+                        ? await caller.SettleAsync(instance + copy, $"{path}/arrive", body, participant, giveUp, wait: wait)
+                        : new SettledReply(
+                            await caller.PostAsync(instance, $"{path}/arrive", body, key: null, wait, hangUp.Token),
+                            WasOpen: false
+                        )
+                )
+        );
         var asked = new Arrival
         {
-            Barrier = path, Participant = participant, Parties = parties, Invoked = invoked, Completed = _history.Now, Outcome = CallOutcome.Unknown,
+            Barrier = path,
+            Participant = participant,
+            Parties = parties,
+            Invoked = invoked,
+            Completed = _history.Now,
+            Outcome = CallOutcome.Unknown,
         };
         CallOutcome[] outcomes = [.. settled.Select(one => caller.Judge(one.Reply, asked, 409, 429))];
         Reply[] through = [.. settled.Zip(outcomes).Where(one => one.Second == CallOutcome.Done).Select(one => one.First.Reply!)];
-        _history.Add(asked with
-        {
-            Outcome = through.Length > 0 ? CallOutcome.Done : outcomes.All(outcome => outcome == CallOutcome.Refused) ? CallOutcome.Refused : CallOutcome.Unknown,
-            Passages = [.. through.Select(reply => new Passage(reply.Number("generation"), NamesIn(reply.Body.GetProperty("participants"))))],
-            Arrived = settled.FirstOrDefault(one => one.Reply?.Code == "barrier-incomplete")?.Reply?.Body.GetProperty("arrived").EnumerateArray().Select(name => name.GetString()!).ToArray(),
-        });
+        _history.Add(
+            asked with
+            {
+                Outcome =
+                    through.Length > 0 ? CallOutcome.Done
+                    : outcomes.All(outcome => outcome == CallOutcome.Refused) ? CallOutcome.Refused
+                    : CallOutcome.Unknown,
+                Passages =
+                [
+                    .. through.Select(reply => new Passage(reply.Number("generation"), NamesIn(reply.Body.GetProperty("participants")))),
+                ],
+                Arrived = settled
+                    .FirstOrDefault(one => one.Reply?.Code == "barrier-incomplete")
+                    ?.Reply?.Body.GetProperty("arrived")
+                    .EnumerateArray()
+                    .Select(name => name.GetString()!)
+                    .ToArray(),
+            }
+        );
         if (settled.Any(one => one.WasOpen) || outcomes.Contains(CallOutcome.Unknown))
         {
-            _unknown.AddOrUpdate(through.Length > 0 ? "repeated, done" : outcomes.Contains(CallOutcome.Unknown) ? "left open" : "repeated, refused", 1, (_, count) => count + 1);
+            _unknown.AddOrUpdate(
+                through.Length > 0 ? "repeated, done"
+                    : outcomes.Contains(CallOutcome.Unknown) ? "left open"
+                    : "repeated, refused",
+                1,
+                (_, count) => count + 1
+            );
         }
     }
 
-    private static string[] NamesIn(JsonElement participants) => [.. participants.EnumerateArray().Select(one => one.GetProperty("participant").GetString()!)];
+    private static string[] NamesIn(JsonElement participants) =>
+        [.. participants.EnumerateArray().Select(one => one.GetProperty("participant").GetString()!)];
 }

@@ -30,7 +30,12 @@ internal sealed class Commands(ServiceCaller caller, string scope, long start)
     /// answer if it told nothing.
     /// </returns>
     internal async Task<(CallOutcome Outcome, Reply? Reply)> AskAsync(
-        Random random, ServiceCommand command, CancellationToken giveUp, TimeSpan wait = default, params int[] refusals)
+        Random random,
+        ServiceCommand command,
+        CancellationToken giveUp,
+        TimeSpan wait = default,
+        params int[] refusals
+    )
     {
         int instance = random.Next(caller.Count);
         SettledReply settled;

@@ -99,21 +99,29 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, long start, int 
             return null;
         }
 
-        return Add(new ConfigOperation
-        {
-            Key = key,
-            Call = ConfigCall.Read,
-            Invoked = invoked,
-            Completed = _commands.Now,
-            Outcome = CallOutcome.Done,
-            Body = reply!.Status == HttpStatusCode.OK ? reply.Text("text") : "",
-            Version = reply.ConfigVersion ?? 0,
-            Tag = reply.Version ?? 0,
-        });
+        return Add(
+            new ConfigOperation
+            {
+                Key = key,
+                Call = ConfigCall.Read,
+                Invoked = invoked,
+                Completed = _commands.Now,
+                Outcome = CallOutcome.Done,
+                Body = reply!.Status == HttpStatusCode.OK ? reply.Text("text") : "",
+                Version = reply.ConfigVersion ?? 0,
+                Tag = reply.Version ?? 0,
+            }
+        );
     }
 
     /// <returns>The key as it was left; null if that is not known, or not all of it.</returns>
-    private async Task<ConfigOperation?> ChangeAsync(string key, ConfigCall call, ConfigOperation? before, Random random, CancellationToken giveUp)
+    private async Task<ConfigOperation?> ChangeAsync(
+        string key,
+        ConfigCall call,
+        ConfigOperation? before,
+        Random random,
+        CancellationToken giveUp
+    )
     {
         string text = string.Create(CultureInfo.InvariantCulture, $"body {Interlocked.Increment(ref _bodies)}");
         long wanted = call == ConfigCall.RollBack ? random.NextInt64(1, before!.Version) : before?.Version ?? 0;
@@ -133,19 +141,21 @@ internal sealed class ConfigFaultWorkload(ServiceCaller caller, long start, int 
         }
 
         bool tellsState = outcome == CallOutcome.Done && call != ConfigCall.Remove;
-        ConfigOperation told = Add(new ConfigOperation
-        {
-            Key = key,
-            Call = call,
-            Invoked = invoked,
-            Completed = _commands.Now,
-            Outcome = outcome,
-            Body = call is ConfigCall.Remove or ConfigCall.RollBack ? "" : text,
-            Version = tellsState ? reply!.Number("version") : 0,
-            Tag = tellsState ? reply!.Version!.Value : 0,
-            KnownVersion = call is ConfigCall.Replace or ConfigCall.RollBack ? wanted : 0,
-            KnownBody = call == ConfigCall.Replace ? before!.Body : "",
-        });
+        ConfigOperation told = Add(
+            new ConfigOperation
+            {
+                Key = key,
+                Call = call,
+                Invoked = invoked,
+                Completed = _commands.Now,
+                Outcome = outcome,
+                Body = call is ConfigCall.Remove or ConfigCall.RollBack ? "" : text,
+                Version = tellsState ? reply!.Number("version") : 0,
+                Tag = tellsState ? reply!.Version!.Value : 0,
+                KnownVersion = call is ConfigCall.Replace or ConfigCall.RollBack ? wanted : 0,
+                KnownBody = call == ConfigCall.Replace ? before!.Body : "",
+            }
+        );
         return tellsState && call != ConfigCall.RollBack ? told : null;
     }
 

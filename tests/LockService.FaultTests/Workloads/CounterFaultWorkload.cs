@@ -32,7 +32,11 @@ internal sealed class CounterFaultWorkload(ServiceCaller caller, long start, int
     public async Task RunAsync(CancellationToken stop)
     {
         using var patience = new Patience(stop);
-        await Task.WhenAll(Enumerable.Range(0, KeyedWorkers + PlainWorkers).Select(worker => WorkAsync(worker, new Random(seed + worker), stop, patience.Over)));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, KeyedWorkers + PlainWorkers)
+                .Select(worker => WorkAsync(worker, new Random(seed + worker), stop, patience.Over))
+        );
     }
 
     public async Task<bool> HasSettledAsync()
@@ -50,7 +54,8 @@ internal sealed class CounterFaultWorkload(ServiceCaller caller, long start, int
         return true;
     }
 
-    public IReadOnlyList<CheckReport> Check(FaultTimeline faults) => [CounterChecker.Check(_history, _last), LockFaultWorkload.Answers(caller)];
+    public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
+        [CounterChecker.Check(_history, _last), LockFaultWorkload.Answers(caller)];
 
     private static string Keyed(int number) => $"keyed-{number}";
 
@@ -84,20 +89,30 @@ internal sealed class CounterFaultWorkload(ServiceCaller caller, long start, int
         string key = string.Create(CultureInfo.InvariantCulture, $"increment-{Interlocked.Increment(ref _keys)}");
         TimeSpan invoked = _history.Now;
         SettledReply[] settled = await Task.WhenAll(
-            Enumerable.Range(0, copies).Select(copy => caller.SettleAsync(instance + copy, Path(name), new { }, key, giveUp)));
+            Enumerable.Range(0, copies).Select(copy => caller.SettleAsync(instance + copy, Path(name), new { }, key, giveUp))
+        );
         CounterOperation operation = Operation(name, invoked);
         CallOutcome[] outcomes = [.. settled.Select(one => caller.Judge(one.Reply, operation))];
         Reply[] done = [.. settled.Zip(outcomes).Where(one => one.Second == CallOutcome.Done).Select(one => one.First.Reply!)];
         bool isDone = done.Length > 0;
         bool isRefused = outcomes.All(outcome => outcome == CallOutcome.Refused);
-        _history.Add(operation with
-        {
-            Outcome = isDone ? CallOutcome.Done : isRefused ? CallOutcome.Refused : CallOutcome.Unknown,
-            Values = [.. done.Select(reply => reply.Number("value"))],
-        });
+        _history.Add(
+            operation with
+            {
+                Outcome =
+                    isDone ? CallOutcome.Done
+                    : isRefused ? CallOutcome.Refused
+                    : CallOutcome.Unknown,
+                Values = [.. done.Select(reply => reply.Number("value"))],
+            }
+        );
         if (settled.Any(one => one.WasOpen))
         {
-            Count(isDone ? "repeated, done" : isRefused ? "repeated, refused" : "left open");
+            Count(
+                isDone ? "repeated, done"
+                : isRefused ? "repeated, refused"
+                : "left open"
+            );
         }
     }
 
@@ -121,7 +136,8 @@ internal sealed class CounterFaultWorkload(ServiceCaller caller, long start, int
         Reply? reply = await caller.GetAsync(instance, $"/v1/counters/{name}");
         CounterOperation operation = Operation(name, invoked) with { IsRead = true };
         // One that does not exist yet has 0.
-        long? value = reply?.Status == HttpStatusCode.NotFound ? 0
+        long? value =
+            reply?.Status == HttpStatusCode.NotFound ? 0
             : caller.Judge(reply, operation) == CallOutcome.Done ? reply!.Number("value")
             : null;
         if (value is { } told)
@@ -135,7 +151,13 @@ internal sealed class CounterFaultWorkload(ServiceCaller caller, long start, int
     private static string Path(string name) => $"/v1/counters/{name}/increment";
 
     private CounterOperation Operation(string name, TimeSpan invoked) =>
-        new() { Counter = name, Invoked = invoked, Completed = _history.Now, Outcome = CallOutcome.Unknown };
+        new()
+        {
+            Counter = name,
+            Invoked = invoked,
+            Completed = _history.Now,
+            Outcome = CallOutcome.Unknown,
+        };
 
     private void Count(string how) => _unknown.AddOrUpdate(how, 1, (_, count) => count + 1);
 }

@@ -44,9 +44,11 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
         for (int i = 0; i < Elections; i++)
         {
             Reply? state = await caller.GetAsync(0, PathOf(i));
-            if (state?.Status != HttpStatusCode.OK
+            if (
+                state?.Status != HttpStatusCode.OK
                 || state.Body.GetProperty("leader").ValueKind != JsonValueKind.Null
-                || state.Body.GetProperty("candidates").GetArrayLength() > 0)
+                || state.Body.GetProperty("candidates").GetArrayLength() > 0
+            )
             {
                 return false;
             }
@@ -56,10 +58,13 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
     }
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-    [
-        ExclusionChecker.Check(_history), TokenChecker.Check(_history), LeaseChecker.Check(_history, s_mostOvershoot), CheckSightings(),
-        LockFaultWorkload.Answers(caller),
-    ];
+        [
+            ExclusionChecker.Check(_history),
+            TokenChecker.Check(_history),
+            LeaseChecker.Check(_history, s_mostOvershoot),
+            CheckSightings(),
+            LockFaultWorkload.Answers(caller),
+        ];
 
     private static string PathOf(int election) => string.Create(CultureInfo.InvariantCulture, $"/v1/elections/election-{election}");
 
@@ -73,12 +78,31 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
             TimeSpan wait = random.Next(4) == 0 ? TimeSpan.Zero : Between(random, 200, 4_000);
             var asked = new LockOperation
             {
-                Call = LockCall.Acquire, Lock = path, Owner = candidate, Instance = random.Next(caller.Count), Invoked = _history.Now, Completed = default,
-                Outcome = default, Ttl = ttl, Wait = wait,
+                Call = LockCall.Acquire,
+                Lock = path,
+                Owner = candidate,
+                Instance = random.Next(caller.Count),
+                Invoked = _history.Now,
+                Completed = default,
+                Outcome = default,
+                Ttl = ttl,
+                Wait = wait,
             };
             _standing[path] = candidate;
             LockOperation elected = await AskAsync(
-                asked, "campaign", new { candidate, value = candidate, ttlMs = (long)ttl.TotalMilliseconds, waitMs = (long)wait.TotalMilliseconds }, wait, 409, 429);
+                asked,
+                "campaign",
+                new
+                {
+                    candidate,
+                    value = candidate,
+                    ttlMs = (long)ttl.TotalMilliseconds,
+                    waitMs = (long)wait.TotalMilliseconds,
+                },
+                wait,
+                409,
+                429
+            );
             if (elected.Outcome == CallOutcome.Done)
             {
                 await LeadAsync(random, elected);
@@ -95,11 +119,22 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
         for (int i = random.Next(3); i > 0; i--)
         {
             Reply? reply = await caller.PostAsync(
-                random.Next(caller.Count), $"{elected.Lock}/proclaim", new { leaseId = elected.LeaseId, value = $"{elected.Owner}/{i}" }, hangUp: CancellationToken.None);
+                random.Next(caller.Count),
+                $"{elected.Lock}/proclaim",
+                new { leaseId = elected.LeaseId, value = $"{elected.Owner}/{i}" },
+                hangUp: CancellationToken.None
+            );
             caller.Judge(reply, elected, 410);
         }
 
-        LockOperation Later(LockCall call) => elected with { Call = call, Instance = random.Next(caller.Count), Invoked = _history.Now, Waited = TimeSpan.Zero };
+        LockOperation Later(LockCall call) =>
+            elected with
+            {
+                Call = call,
+                Instance = random.Next(caller.Count),
+                Invoked = _history.Now,
+                Waited = TimeSpan.Zero,
+            };
         switch (random.Next(20))
         {
             case 0:
@@ -113,15 +148,28 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
                 break;
         }
 
-        string? successor = random.Next(2) == 0 && _standing.TryGetValue(elected.Lock, out string? other) && other != elected.Owner ? other : null;
+        string? successor =
+            random.Next(2) == 0 && _standing.TryGetValue(elected.Lock, out string? other) && other != elected.Owner ? other : null;
         await AskAsync(Later(LockCall.Release), "resign", new { leaseId = elected.LeaseId, successor }, default, 410);
     }
 
     /// <summary>Sends a command, and records it as if it were one to a lock.</summary>
     private async Task<LockOperation> AskAsync(LockOperation asked, string verb, object body, TimeSpan wait, params int[] refusals)
     {
-        Reply? reply = await caller.PostAsync(asked.Instance, $"{asked.Lock}/{verb}", body, key: null, wait, hangUp: CancellationToken.None);
-        LockOperation told = asked with { Completed = _history.Now, Status = (int)(reply?.Status ?? 0), Outcome = caller.Judge(reply, asked, refusals) };
+        Reply? reply = await caller.PostAsync(
+            asked.Instance,
+            $"{asked.Lock}/{verb}",
+            body,
+            key: null,
+            wait,
+            hangUp: CancellationToken.None
+        );
+        LockOperation told = asked with
+        {
+            Completed = _history.Now,
+            Status = (int)(reply?.Status ?? 0),
+            Outcome = caller.Judge(reply, asked, refusals),
+        };
         if (told.Outcome == CallOutcome.Done && reply!.Status == HttpStatusCode.OK)
         {
             told = told with
@@ -149,8 +197,15 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
             {
                 long before = term;
                 term = leader.GetProperty("term").GetInt64();
-                _sightings.Enqueue(new Sighting(
-                    PathOf(election), leader.GetProperty("candidate").GetString()!, leader.GetProperty("value").GetString()!, before, term));
+                _sightings.Enqueue(
+                    new Sighting(
+                        PathOf(election),
+                        leader.GetProperty("candidate").GetString()!,
+                        leader.GetProperty("value").GetString()!,
+                        before,
+                        term
+                    )
+                );
             }
 
             await ServiceCaller.PauseAsync(20, 80);
@@ -160,7 +215,10 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
     /// <summary>Terms never fall for one who asks again, a leader's value is its own, and whoever was told that it was not elected was never seen leading.</summary>
     private CheckReport CheckSightings()
     {
-        HashSet<string> refused = [.. _history.Operations.Where(one => one is { Call: LockCall.Acquire, Status: 409 }).Select(one => one.Owner)];
+        HashSet<string> refused =
+        [
+            .. _history.Operations.Where(one => one is { Call: LockCall.Acquire, Status: 409 }).Select(one => one.Owner),
+        ];
         var violations = new List<string>();
         foreach (Sighting seen in _sightings)
         {
@@ -180,7 +238,11 @@ internal sealed class ElectionFaultWorkload(ServiceCaller caller, long start, in
             }
         }
 
-        return new CheckReport("leaders", violations, new Dictionary<string, double> { ["sightings"] = _sightings.Count, ["not elected"] = refused.Count });
+        return new CheckReport(
+            "leaders",
+            violations,
+            new Dictionary<string, double> { ["sightings"] = _sightings.Count, ["not elected"] = refused.Count }
+        );
     }
 
     private static TimeSpan Between(Random random, int least, int most) => TimeSpan.FromMilliseconds(random.Next(least, most));

@@ -25,18 +25,22 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
 
     public IReadOnlyDictionary<string, int> Unknown => new Dictionary<string, int> { ["left open"] = _open };
 
-    public Task RunAsync(CancellationToken stop) => Task.WhenAll([
-        .. from @group in Enumerable.Range(0, Groups)
-           from member in Enumerable.Range(0, MembersOfEach)
-           select LiveAsync(PathOf(@group), $"member-{member}", new Random(seed + (@group * MembersOfEach) + member), stop),
-        .. Enumerable.Range(0, Groups).Select(@group => LookAsync(PathOf(@group), stop)),
-    ]);
+    public Task RunAsync(CancellationToken stop) =>
+        Task.WhenAll([
+            .. from @group in Enumerable.Range(0, Groups)
+            from member in Enumerable.Range(0, MembersOfEach)
+            select LiveAsync(PathOf(@group), $"member-{member}", new Random(seed + (@group * MembersOfEach) + member), stop),
+            .. Enumerable.Range(0, Groups).Select(@group => LookAsync(PathOf(@group), stop)),
+        ]);
 
     public async Task<bool> HasSettledAsync()
     {
         for (int i = 0; i < Groups; i++)
         {
-            if (await caller.GetAsync(0, PathOf(i)) is not { Status: HttpStatusCode.OK } state || state.Body.GetProperty("members").GetArrayLength() > 0)
+            if (
+                await caller.GetAsync(0, PathOf(i)) is not { Status: HttpStatusCode.OK } state
+                || state.Body.GetProperty("members").GetArrayLength() > 0
+            )
             {
                 return false;
             }
@@ -54,9 +58,25 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
         while (!stop.IsCancellationRequested)
         {
             long ttl = random.Next(1_000, 4_000);
-            var member = new WorkingMember(_history, path, string.Create(CultureInfo.InvariantCulture, $"{name}/{Interlocked.Increment(ref _processes)}"));
+            var member = new WorkingMember(
+                _history,
+                path,
+                string.Create(CultureInfo.InvariantCulture, $"{name}/{Interlocked.Increment(ref _processes)}")
+            );
             TimeSpan sent = member.Now;
-            if (await AskAsync(random, $"{path}/join", new { member = name, ttlMs = ttl, weight = random.Next(1, 4) }) is { } joined)
+            if (
+                await AskAsync(
+                    random,
+                    $"{path}/join",
+                    new
+                    {
+                        member = name,
+                        ttlMs = ttl,
+                        weight = random.Next(1, 4),
+                    }
+                ) is
+                { } joined
+            )
             {
                 member.Granted(sent, TimeSpan.FromMilliseconds(joined.Number("ttlMs") + joined.Number("waitedMs")));
                 using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -85,13 +105,30 @@ internal sealed class GroupFaultWorkload(ServiceCaller caller, long start, int s
         {
             int wait = random.Next(2) * random.Next(1, 1_000);
             Reply? reply = await AskAsync(
-                random, $"{path}/assignment", new { leaseId, partitions = Partitions, released, after = wait > 0 ? generation : 0, waitMs = wait }, end, wait);
+                random,
+                $"{path}/assignment",
+                new
+                {
+                    leaseId,
+                    partitions = Partitions,
+                    released,
+                    after = wait > 0 ? generation : 0,
+                    waitMs = wait,
+                },
+                end,
+                wait
+            );
             int pause = 200;
             if (reply is not null)
             {
                 generation = reply.Number("generation");
-                member.Told(generation, reply.Body.GetProperty("assigned").EnumerateArray()
-                    .Select(one => (one.GetProperty("partition").GetInt32(), one.GetProperty("fencingToken").GetInt64())));
+                member.Told(
+                    generation,
+                    reply
+                        .Body.GetProperty("assigned")
+                        .EnumerateArray()
+                        .Select(one => (one.GetProperty("partition").GetInt32(), one.GetProperty("fencingToken").GetInt64()))
+                );
                 released = [.. reply.Body.GetProperty("revoked").EnumerateArray()];
                 pause = released.Length > 0 ? 1 : (int)reply.Number("syncAfterMs");
             }

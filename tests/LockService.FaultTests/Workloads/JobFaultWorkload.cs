@@ -18,8 +18,7 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
     private const int Killed = 128 + 9;
 
     /// <summary>Writes down who is at work, and when, by the clock that all processes of the machine share.</summary>
-    private const string Job =
-        """
+    private const string Job = """
         note() { read -r now rest < /proc/uptime; echo "$caller $now $1" >> "$0"; }
         caller=$1
         for step in $2; do note working; sleep 0.1; done
@@ -57,8 +56,24 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
     public async Task RunAsync(CancellationToken stop)
     {
         string notes = Path.GetTempFileName();
-        await Task.WhenAll(s_jobs.SelectMany((job, number) => Enumerable.Range(0, Machines).Select(machine =>
-            KeepTryingAsync(NameOf(number), job.Period, machine, machine * job.Apart, notes, new Random((seed * 100) + (number * Machines) + machine), stop))));
+        await Task.WhenAll(
+            s_jobs.SelectMany(
+                (job, number) =>
+                    Enumerable
+                        .Range(0, Machines)
+                        .Select(machine =>
+                            KeepTryingAsync(
+                                NameOf(number),
+                                job.Period,
+                                machine,
+                                machine * job.Apart,
+                                notes,
+                                new Random((seed * 100) + (number * Machines) + machine),
+                                stop
+                            )
+                        )
+            )
+        );
         _notes = (await File.ReadAllLinesAsync(notes, CancellationToken.None)).ToLookup(line => line.Split(' ')[0]);
         File.Delete(notes);
     }
@@ -66,16 +81,29 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
     public Task<bool> HasSettledAsync() => LockFaultWorkload.AreFreeAsync(_looks, s_jobs.Select((_, number) => NameOf(number)));
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-        [JobChecker.Check([.. _callers.Select(one => WithWork(one.Id, one.Caller))], s_early, (from, to) => s_late + LeaseAllowance.Silent(faults.Silences, from, to))];
+        [
+            JobChecker.Check([.. _callers.Select(one => WithWork(one.Id, one.Caller))], s_early, (from, to) =>
+                s_late + LeaseAllowance.Silent(faults.Silences, from, to)
+            ),
+        ];
 
     private static string NameOf(int job) => string.Create(CultureInfo.InvariantCulture, $"job-{job}");
 
-    private async Task KeepTryingAsync(string job, TimeSpan period, int machine, TimeSpan after, string notes, Random random, CancellationToken stop)
+    private async Task KeepTryingAsync(
+        string job,
+        TimeSpan period,
+        int machine,
+        TimeSpan after,
+        string notes,
+        Random random,
+        CancellationToken stop
+    )
     {
         for (TimeSpan next = Now + after; ; next += period)
         {
             TimeSpan pause = next + Nemesis.Between(random, 0, 1) - Now;
-            await Task.Delay(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, TimeProvider.System, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, TimeProvider.System, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stop.IsCancellationRequested)
             {
                 return;
@@ -94,7 +122,8 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
         await using Lockctl lockctl = Lockctl.Start(
             new Uri($"http://127.0.0.1:{cluster.Instances[machine].Front.Port}"),
             WallClock.OffBy((1 - machine) * s_apart),
-            ["run", job, "--once-per", $"{period.TotalSeconds}s", "--ttl", "12s", "--", "sh", "-c", Job, notes, id, steps]);
+            ["run", job, "--once-per", $"{period.TotalSeconds}s", "--ttl", "12s", "--", "sh", "-c", Job, notes, id, steps]
+        );
         Task<int> ending = lockctl.EndAsync();
         if (await Task.WhenAny(ending, Task.Delay(untilKilled, TimeProvider.System)) != ending)
         {
@@ -104,27 +133,32 @@ internal sealed partial class JobFaultWorkload(FaultCluster cluster, long start,
         int exitCode = await ending;
         WallClock.CleanUp(lockctl.Id);
         string said = exitCode == Killed ? "" : await lockctl.Errors;
-        return (id, new JobCaller
-        {
-            Job = job,
-            Name = $"{Environment.MachineName}:{lockctl.Id}",
-            Invoked = invoked,
-            Ended = Now,
-            Closed = period * 0.9,
-            ExitCode = exitCode == Killed ? null : exitCode,
-            IsUntold = said.Contains("could not be released", StringComparison.Ordinal),
-            RunBy = RunBy().Match(said) is { Success: true } match ? match.Groups["name"].Value : null,
-        });
+        return (
+            id,
+            new JobCaller
+            {
+                Job = job,
+                Name = $"{Environment.MachineName}:{lockctl.Id}",
+                Invoked = invoked,
+                Ended = Now,
+                Closed = period * 0.9,
+                ExitCode = exitCode == Killed ? null : exitCode,
+                IsUntold = said.Contains("could not be released", StringComparison.Ordinal),
+                RunBy = RunBy().Match(said) is { Success: true } match ? match.Groups["name"].Value : null,
+            }
+        );
     }
 
     private JobCaller WithWork(string id, JobCaller caller)
     {
         string[][] notes = [.. _notes[id].Select(line => line.Split(' '))];
-        return notes.Length == 0 ? caller : caller with
-        {
-            Work = (Uptime(notes[0][1]) - _sinceBoot, Uptime(notes[^1][1]) - _sinceBoot),
-            IsDone = notes[^1][2] == "done",
-        };
+        return notes.Length == 0
+            ? caller
+            : caller with
+            {
+                Work = (Uptime(notes[0][1]) - _sinceBoot, Uptime(notes[^1][1]) - _sinceBoot),
+                IsDone = notes[^1][2] == "done",
+            };
     }
 
     /// <summary>How long the machine has been up, as the first number of the file of that name tells.</summary>

@@ -26,14 +26,18 @@ public sealed class LeaseAllowanceTests
     {
         Broken(from: 44_000, to: 49_500);
 
-        Assert.Equal(new OvershootLimit(Ms(49_500 + 4_000 + 2_000 + 1_000 - 50_000), AllowsForFaults: true), LeaseAllowance.For(_timeline)(s_lease));
+        Assert.Equal(
+            new OvershootLimit(Ms(49_500 + 4_000 + 2_000 + 1_000 - 50_000), AllowsForFaults: true),
+            LeaseAllowance.For(_timeline)(s_lease)
+        );
     }
 
     [Fact]
     public void The_same_after_everything_was_started() =>
         Assert.Equal(
             new OvershootLimit(Ms(10_000 + 4_000 + 2_000 + 1_000 - 14_000), AllowsForFaults: true),
-            LeaseAllowance.For(_timeline)(s_lease with { End = Ms(14_000), Granted = Ms(14_600) }));
+            LeaseAllowance.For(_timeline)(s_lease with { End = Ms(14_000), Granted = Ms(14_600) })
+        );
 
     [Fact]
     public void Never_less_than_a_second()
@@ -56,10 +60,14 @@ public sealed class LeaseAllowanceTests
     {
         _timeline.Silences = [(Ms(47_000), Ms(48_001))];
 
-        Assert.Equal(new OvershootLimit(Ms(48_001 + 4_000 + 2_000 + 1_000 - 50_000), AllowsForFaults: true), LeaseAllowance.For(_timeline)(s_lease));
+        Assert.Equal(
+            new OvershootLimit(Ms(48_001 + 4_000 + 2_000 + 1_000 - 50_000), AllowsForFaults: true),
+            LeaseAllowance.For(_timeline)(s_lease)
+        );
     }
 
-    private void Broken(int from, int to) => _timeline.Add(new Fault("fault", NemesisTarget.Servers, Ms(from), Ms(to), EndedService: false, Alone: true));
+    private void Broken(int from, int to) =>
+        _timeline.Add(new Fault("fault", NemesisTarget.Servers, Ms(from), Ms(to), EndedService: false, Alone: true));
 
     private static TimeSpan Ms(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 }

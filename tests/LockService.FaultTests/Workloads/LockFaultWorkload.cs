@@ -55,10 +55,15 @@ internal sealed class LockFaultWorkload : IWorkload
     public Task<bool> HasSettledAsync() => AreFreeAsync(_caller, _clients.Names);
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-    [
-        ExclusionChecker.Check(_history), TokenChecker.Check(_history), LeaseChecker.Check(_history, LeaseAllowance.For(faults)),
-        FifoChecker.Check(_history, MostExcluded), _logs?.Check(_history) ?? ServerLogs.None, Fence(_clients), Answers(_caller),
-    ];
+        [
+            ExclusionChecker.Check(_history),
+            TokenChecker.Check(_history),
+            LeaseChecker.Check(_history, LeaseAllowance.For(faults)),
+            FifoChecker.Check(_history, MostExcluded),
+            _logs?.Check(_history) ?? ServerLogs.None,
+            Fence(_clients),
+            Answers(_caller),
+        ];
 
     /// <summary>What no client of this way to the service should ever have been told.</summary>
     internal static CheckReport Answers(ServiceCaller caller) =>
@@ -87,6 +92,7 @@ internal sealed class LockFaultWorkload : IWorkload
         return new CheckReport(
             "fence",
             lostWithout > 0 ? lost : [.. lost, "Without a fence nothing was lost either: the clients who write too late proved nothing."],
-            new Dictionary<string, double> { ["writes"] = clients.Acknowledged, ["lost without a fence"] = lostWithout });
+            new Dictionary<string, double> { ["writes"] = clients.Acknowledged, ["lost without a fence"] = lostWithout }
+        );
     }
 }

@@ -18,7 +18,13 @@ internal sealed class MultiLockClient(ServiceCaller caller, LockHistory history)
     /// <param name="giveUp">When to leave it open.</param>
     /// <returns>The lease; null if there is none.</returns>
     internal async Task<MultiLease?> AcquireAsync(
-        int instance, IReadOnlyList<(string Name, bool Shared)> locks, TimeSpan ttl, TimeSpan wait, bool insists, CancellationToken giveUp)
+        int instance,
+        IReadOnlyList<(string Name, bool Shared)> locks,
+        TimeSpan ttl,
+        TimeSpan wait,
+        bool insists,
+        CancellationToken giveUp
+    )
     {
         const string path = "/v1/multilocks/acquire";
         string owner = $"multi-owner-{Interlocked.Increment(ref _owners)}";
@@ -53,7 +59,16 @@ internal sealed class MultiLockClient(ServiceCaller caller, LockHistory history)
         Dictionary<string, long> tokens = told.Outcome == CallOutcome.Done ? Tokens(reply!) : [];
         LockOperation[] each =
         [
-            .. locks.Select(one => told with { Lock = one.Name, Shared = one.Shared, Owner = $"{owner}/{one.Name}", LeaseId = $"{told.LeaseId}/{one.Name}", Token = tokens.GetValueOrDefault(one.Name) }),
+            .. locks.Select(one =>
+                told with
+                {
+                    Lock = one.Name,
+                    Shared = one.Shared,
+                    Owner = $"{owner}/{one.Name}",
+                    LeaseId = $"{told.LeaseId}/{one.Name}",
+                    Token = tokens.GetValueOrDefault(one.Name),
+                }
+            ),
         ];
         Array.ForEach(each, history.Add);
         if (told.Outcome == CallOutcome.Done && !tokens.Keys.Order().SequenceEqual(locks.Select(one => one.Name).Order()))
@@ -79,20 +94,35 @@ internal sealed class MultiLockClient(ServiceCaller caller, LockHistory history)
         LockOperation asked = Later(instance, LockCall.Release, lease);
         var body = new { leaseId = lease.LeaseId };
         string key = string.Create(CultureInfo.InvariantCulture, $"release-{lease.Grants[0].Owner}");
-        Reply? reply = insists ? (await caller.SettleAsync(instance, path, body, key, giveUp)).Reply : await caller.PostAsync(instance, path, body, hangUp: CancellationToken.None);
+        Reply? reply = insists
+            ? (await caller.SettleAsync(instance, path, body, key, giveUp)).Reply
+            : await caller.PostAsync(instance, path, body, hangUp: CancellationToken.None);
         Record(Told(asked, reply), lease);
     }
 
-    private static Dictionary<string, long> Tokens(Reply reply) => reply.Body.GetProperty("locks").EnumerateArray()
-        .ToDictionary(one => one.GetProperty("name").GetString()!, one => one.GetProperty("fencingToken").GetInt64());
+    private static Dictionary<string, long> Tokens(Reply reply) =>
+        reply
+            .Body.GetProperty("locks")
+            .EnumerateArray()
+            .ToDictionary(one => one.GetProperty("name").GetString()!, one => one.GetProperty("fencingToken").GetInt64());
 
     private LockOperation Later(int instance, LockCall call, MultiLease lease) =>
-        lease.Grants[0] with { Call = call, Instance = instance, Invoked = history.Now, Repeated = null, Waited = TimeSpan.Zero };
+        lease.Grants[0] with
+        {
+            Call = call,
+            Instance = instance,
+            Invoked = history.Now,
+            Repeated = null,
+            Waited = TimeSpan.Zero,
+        };
 
     private LockOperation Told(LockOperation asked, Reply? reply)
     {
         LockOperation told = asked with { Completed = history.Now, Status = (int)(reply?.Status ?? 0) };
-        told = told with { Outcome = asked.Call == LockCall.Acquire ? caller.Judge(reply, told, 409, 410, 429) : caller.Judge(reply, told, 410) };
+        told = told with
+        {
+            Outcome = asked.Call == LockCall.Acquire ? caller.Judge(reply, told, 409, 410, 429) : caller.Judge(reply, told, 410),
+        };
         return told.Outcome != CallOutcome.Done || reply!.Status != HttpStatusCode.OK
             ? told
             : told with
@@ -108,7 +138,16 @@ internal sealed class MultiLockClient(ServiceCaller caller, LockHistory history)
     {
         foreach (LockOperation grant in lease.Grants)
         {
-            history.Add(told with { Lock = grant.Lock, Shared = grant.Shared, Owner = grant.Owner, LeaseId = grant.LeaseId, Token = grant.Token });
+            history.Add(
+                told with
+                {
+                    Lock = grant.Lock,
+                    Shared = grant.Shared,
+                    Owner = grant.Owner,
+                    LeaseId = grant.LeaseId,
+                    Token = grant.Token,
+                }
+            );
         }
     }
 }

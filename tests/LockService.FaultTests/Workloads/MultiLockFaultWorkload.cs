@@ -63,10 +63,13 @@ internal sealed class MultiLockFaultWorkload : IWorkload
     public Task<bool> HasSettledAsync() => LockFaultWorkload.AreFreeAsync(_caller, _singles.Names);
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-    [
-        ExclusionChecker.Check(_history), TokenChecker.Check(_history), LeaseChecker.Check(_history, s_mostOvershoot), _logs?.Check(_history) ?? ServerLogs.None,
-        LockFaultWorkload.Answers(_caller),
-    ];
+        [
+            ExclusionChecker.Check(_history),
+            TokenChecker.Check(_history),
+            LeaseChecker.Check(_history, s_mostOvershoot),
+            _logs?.Check(_history) ?? ServerLogs.None,
+            LockFaultWorkload.Answers(_caller),
+        ];
 
     private async Task WorkAsync(Random random, CancellationToken stop, CancellationToken giveUp)
     {
@@ -77,7 +80,13 @@ internal sealed class MultiLockFaultWorkload : IWorkload
             (string, bool)[] wanted = [.. names.Take(random.Next(2, 5)).Select(name => (name, random.Next(10) < 3))];
             TimeSpan wait = random.Next(4) == 0 ? TimeSpan.Zero : Between(random, 200, 4_000);
             MultiLease? lease = await _client.AcquireAsync(
-                random.Next(_caller.Count), wanted, Between(random, 1_000, 4_000), wait, insists: random.Next(5) == 0, giveUp);
+                random.Next(_caller.Count),
+                wanted,
+                Between(random, 1_000, 4_000),
+                wait,
+                insists: random.Next(5) == 0,
+                giveUp
+            );
             if (lease is null)
             {
                 await PauseAsync(Between(random, 20, 150));
@@ -97,7 +106,10 @@ internal sealed class MultiLockFaultWorkload : IWorkload
                 await _client.RenewAsync(random.Next(_caller.Count), lease);
                 break;
             case < 7:
-                await Task.WhenAll(_client.RenewAsync(random.Next(_caller.Count), lease), _client.RenewAsync(random.Next(_caller.Count), lease));
+                await Task.WhenAll(
+                    _client.RenewAsync(random.Next(_caller.Count), lease),
+                    _client.RenewAsync(random.Next(_caller.Count), lease)
+                );
                 break;
             case < 9:
                 await PauseAsync(lease.Deadline - _history.Now + Between(random, 0, 600));

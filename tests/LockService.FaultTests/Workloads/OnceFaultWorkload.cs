@@ -37,7 +37,10 @@ internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int se
     {
         for (int i = 0; i < Values; i++)
         {
-            if (await caller.SendOnceAsync(0, new ServiceCommand(HttpMethod.Delete, PathOf(i), Body: null)) is not { Status: HttpStatusCode.NoContent })
+            if (
+                await caller.SendOnceAsync(0, new ServiceCommand(HttpMethod.Delete, PathOf(i), Body: null))
+                is not { Status: HttpStatusCode.NoContent }
+            )
             {
                 return false;
             }
@@ -47,7 +50,10 @@ internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int se
     }
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-        [new OnceChecker([.. _turns], [.. _reads], [.. _removals]).Check(drift: 0, early: s_apart, late: null), LockFaultWorkload.Answers(caller)];
+        [
+            new OnceChecker([.. _turns], [.. _reads], [.. _removals]).Check(drift: 0, early: s_apart, late: null),
+            LockFaultWorkload.Answers(caller),
+        ];
 
     private static string PathOf(int value) => string.Create(CultureInfo.InvariantCulture, $"/v1/once/value-{value}");
 
@@ -64,7 +70,11 @@ internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int se
     private async Task WantAsync(string path, Random random, CancellationToken giveUp)
     {
         var wait = TimeSpan.FromMilliseconds(random.Next(4) == 0 ? 0 : random.Next(100, 4_000));
-        var command = new ServiceCommand(HttpMethod.Post, path, new { ttlMs = random.Next(500, 3_000), waitMs = (long)wait.TotalMilliseconds });
+        var command = new ServiceCommand(
+            HttpMethod.Post,
+            path,
+            new { ttlMs = random.Next(500, 3_000), waitMs = (long)wait.TotalMilliseconds }
+        );
         TimeSpan invoked = _commands.Now;
         (CallOutcome outcome, Reply? reply) = await _commands.AskAsync(random, command, giveUp, wait, 409, 410, 429);
         if (outcome != CallOutcome.Done)
@@ -94,7 +104,11 @@ internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int se
         }
 
         // Some are too slow.
-        await Task.Delay(TimeSpan.FromMilliseconds(random.Next(random.Next(6) == 0 ? 3_000 : 300)), TimeProvider.System, CancellationToken.None);
+        await Task.Delay(
+            TimeSpan.FromMilliseconds(random.Next(random.Next(6) == 0 ? 3_000 : 300)),
+            TimeProvider.System,
+            CancellationToken.None
+        );
         await PublishAsync(turn, reply.Text("leaseId"), random, giveUp);
     }
 
@@ -107,7 +121,16 @@ internal sealed class OnceFaultWorkload(ServiceCaller caller, long start, int se
             PublishInvoked = _commands.Now,
             Keep = TimeSpan.FromMilliseconds(random.Next(1, 6_000)),
         };
-        var command = new ServiceCommand(HttpMethod.Put, turn.Key, new { leaseId, value = turn.Value, ttlMs = (long)turn.Keep.TotalMilliseconds });
+        var command = new ServiceCommand(
+            HttpMethod.Put,
+            turn.Key,
+            new
+            {
+                leaseId,
+                value = turn.Value,
+                ttlMs = (long)turn.Keep.TotalMilliseconds,
+            }
+        );
         (CallOutcome outcome, _) = await _commands.AskAsync(random, command, giveUp, refusals: 410);
         _turns.Enqueue(turn with { Outcome = outcome, PublishCompleted = _commands.Now });
     }

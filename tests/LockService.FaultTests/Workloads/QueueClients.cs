@@ -32,8 +32,15 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         // A dead letter would be left when everything else is done.
         await caller.SettleAsync(0, $"/v1/queues/{name}", new { maxDeliveries = 0 }, $"{name}-settings", patience.Over, HttpMethod.Put);
         Task watching = WatchAsync(drained.Token);
-        Task[] consumers = [.. Enumerable.Range(0, Consumers).Select(consumer => ConsumeAsync(new Random(seed - consumer - 1), drained.Token, patience.Over))];
-        await Task.WhenAll(Enumerable.Range(0, Producers).Select(producer => ProduceAsync(producer, new Random(seed + producer), stop, patience.Over)));
+        Task[] consumers =
+        [
+            .. Enumerable
+                .Range(0, Consumers)
+                .Select(consumer => ConsumeAsync(new Random(seed - consumer - 1), drained.Token, patience.Over)),
+        ];
+        await Task.WhenAll(
+            Enumerable.Range(0, Producers).Select(producer => ProduceAsync(producer, new Random(seed + producer), stop, patience.Over))
+        );
         while (await LengthAsync() != 0 && !patience.Over.IsCancellationRequested)
         {
             await PauseAsync(200);
@@ -55,10 +62,17 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         return false;
     }
 
-    internal CheckReport Check() => new($"queue {name}", _checker.Violations(), new Dictionary<string, double>
-    {
-        ["enqueued"] = _checker.Enqueues, ["delivered"] = _checker.Deliveries, ["acknowledged"] = _checker.Acknowledgements,
-    });
+    internal CheckReport Check() =>
+        new(
+            $"queue {name}",
+            _checker.Violations(),
+            new Dictionary<string, double>
+            {
+                ["enqueued"] = _checker.Enqueues,
+                ["delivered"] = _checker.Deliveries,
+                ["acknowledged"] = _checker.Acknowledgements,
+            }
+        );
 
     private async Task ProduceAsync(int producer, Random random, CancellationToken stop, CancellationToken giveUp)
     {
@@ -68,7 +82,14 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
             {
                 int priority = random.Next(3) == 0 ? 5 : 0;
                 bool isKeyed = random.Next(2) == 0;
-                await EnqueueAsync(producer, random.Next(caller.Count), priority, string.Create(CultureInfo.InvariantCulture, $"{producer}/{i}"), isKeyed, giveUp);
+                await EnqueueAsync(
+                    producer,
+                    random.Next(caller.Count),
+                    priority,
+                    string.Create(CultureInfo.InvariantCulture, $"{producer}/{i}"),
+                    isKeyed,
+                    giveUp
+                );
             }
 
             await PauseAsync(random.Next(50, 200));
@@ -78,7 +99,12 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
     private async Task EnqueueAsync(int producer, int instance, int priority, string body, bool isKeyed, CancellationToken giveUp)
     {
         string? groupId = body.Length % 2 == 0 ? $"group {priority}{body[^1]}" : null;
-        var request = new { body, priority, groupId };
+        var request = new
+        {
+            body,
+            priority,
+            groupId,
+        };
         Reply? reply = isKeyed
             ? await SettleAsync(instance, "enqueue", request, giveUp)
             : await caller.PostAsync(instance, Path("enqueue"), request, hangUp: CancellationToken.None);
@@ -113,7 +139,17 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         const int waitMs = 300;
         long sentAt = _checker.Now;
         Reply? reply = await caller.PostAsync(
-            random.Next(caller.Count), Path("dequeue"), new { max, waitMs, leaseMs = LeaseMs }, wait: TimeSpan.FromMilliseconds(waitMs), hangUp: CancellationToken.None);
+            random.Next(caller.Count),
+            Path("dequeue"),
+            new
+            {
+                max,
+                waitMs,
+                leaseMs = LeaseMs,
+            },
+            wait: TimeSpan.FromMilliseconds(waitMs),
+            hangUp: CancellationToken.None
+        );
         CallOutcome outcome = caller.Judge(reply, $"Dequeue of {name}", 404, 429);
         if (outcome == CallOutcome.Unknown)
         {
@@ -136,8 +172,17 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
 
         (JsonElement Message, QueueChecker.Delivery Delivery)[] taken =
         [
-            .. messages.Select(message => (
-                message, _checker.Delivered(message.GetProperty("body").GetString()!, sentAt, s_lease, message.GetProperty("deliveryCount").GetInt32()))),
+            .. messages.Select(message =>
+                (
+                    message,
+                    _checker.Delivered(
+                        message.GetProperty("body").GetString()!,
+                        sentAt,
+                        s_lease,
+                        message.GetProperty("deliveryCount").GetInt32()
+                    )
+                )
+            ),
         ];
         foreach ((JsonElement message, QueueChecker.Delivery delivery) in taken)
         {
@@ -164,7 +209,16 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
             case 4 or 5:
                 _checker.LettingGo(delivery);
                 Reply? given = await caller.PostAsync(
-                    instance, Path("nack"), new { leaseIds = Lease(message), delayMs = random.Next(2) * 100, reason = "it failed" }, hangUp: CancellationToken.None);
+                    instance,
+                    Path("nack"),
+                    new
+                    {
+                        leaseIds = Lease(message),
+                        delayMs = random.Next(2) * 100,
+                        reason = "it failed",
+                    },
+                    hangUp: CancellationToken.None
+                );
                 Count("left open", when: caller.Judge(given, $"Nack in {name}", 410) == CallOutcome.Unknown);
                 return;
             case < 12:
@@ -243,7 +297,8 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
     {
         Reply? reply = await caller.GetAsync(Random.Shared.Next(caller.Count), $"/v1/queues/{name}");
         return (int?)reply?.Status == 404 ? 0
-            : caller.Judge(reply, $"State of {name}") == CallOutcome.Done ? reply!.Number("ready") + reply.Number("delayed") + reply.Number("leased") + reply.Number("deadLettered")
+            : caller.Judge(reply, $"State of {name}") == CallOutcome.Done
+                ? reply!.Number("ready") + reply.Number("delayed") + reply.Number("leased") + reply.Number("deadLettered")
             : null;
     }
 

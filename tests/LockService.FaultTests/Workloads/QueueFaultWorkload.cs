@@ -31,5 +31,6 @@ internal sealed class QueueFaultWorkload : IWorkload
         return empty.All(isEmpty => isEmpty);
     }
 
-    public IReadOnlyList<CheckReport> Check(FaultTimeline faults) => [.. _queues.Select(queue => queue.Check()), LockFaultWorkload.Answers(_caller)];
+    public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
+        [.. _queues.Select(queue => queue.Check()), LockFaultWorkload.Answers(_caller)];
 }

@@ -14,7 +14,13 @@ internal sealed class RateLimitFaultWorkload(ServiceCaller caller, long start, i
     private static readonly TimeSpan s_apart = TimeSpan.FromSeconds(1.6);
 
     private static readonly RateLimitTerms[] s_terms =
-        [new(10, TimeSpan.FromSeconds(1), 20), new(6, TimeSpan.FromSeconds(3), 3), new(200, TimeSpan.FromMinutes(1), 50), new(20, TimeSpan.FromSeconds(5), null), new(200, TimeSpan.FromSeconds(30), null)];
+    [
+        new(10, TimeSpan.FromSeconds(1), 20),
+        new(6, TimeSpan.FromSeconds(3), 3),
+        new(200, TimeSpan.FromMinutes(1), 50),
+        new(20, TimeSpan.FromSeconds(5), null),
+        new(200, TimeSpan.FromSeconds(30), null),
+    ];
 
     private readonly Commands _commands = new(caller, "rate-limits", start);
     private readonly ConcurrentQueue<(int Limit, RateLimitGrant Grant)> _grants = new();
@@ -35,11 +41,18 @@ internal sealed class RateLimitFaultWorkload(ServiceCaller caller, long start, i
     public Task<bool> HasSettledAsync() => Task.FromResult(true);
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-    [
-        .. s_terms.Select((terms, limit) => RateLimitChecker.Check(
-            [.. _grants.Where(grant => grant.Limit == limit).Select(grant => grant.Grant)], terms, drift: 0, s_apart)),
-        LockFaultWorkload.Answers(caller),
-    ];
+        [
+            .. s_terms.Select(
+                (terms, limit) =>
+                    RateLimitChecker.Check(
+                        [.. _grants.Where(grant => grant.Limit == limit).Select(grant => grant.Grant)],
+                        terms,
+                        drift: 0,
+                        s_apart
+                    )
+            ),
+            LockFaultWorkload.Answers(caller),
+        ];
 
     private static string NameOf(int limit) => string.Create(CultureInfo.InvariantCulture, $"limit-{limit}");
 
@@ -67,17 +80,30 @@ internal sealed class RateLimitFaultWorkload(ServiceCaller caller, long start, i
 
     private static ServiceCommand Take(int[] limits, long cost, TimeSpan wait)
     {
-        var all = limits.Select(limit => new
-        {
-            name = NameOf(limit),
-            cost,
-            limit = s_terms[limit].Limit,
-            windowMs = (long)s_terms[limit].Window.TotalMilliseconds,
-            burst = s_terms[limit].Burst,
-            waitMs = (long)wait.TotalMilliseconds,
-        }).ToArray();
+        var all = limits
+            .Select(limit => new
+            {
+                name = NameOf(limit),
+                cost,
+                limit = s_terms[limit].Limit,
+                windowMs = (long)s_terms[limit].Window.TotalMilliseconds,
+                burst = s_terms[limit].Burst,
+                waitMs = (long)wait.TotalMilliseconds,
+            })
+            .ToArray();
         return all is [var one]
-            ? new ServiceCommand(HttpMethod.Post, $"/v1/rate-limits/{one.name}/take", new { one.cost, one.limit, one.windowMs, one.burst, one.waitMs })
+            ? new ServiceCommand(
+                HttpMethod.Post,
+                $"/v1/rate-limits/{one.name}/take",
+                new
+                {
+                    one.cost,
+                    one.limit,
+                    one.windowMs,
+                    one.burst,
+                    one.waitMs,
+                }
+            )
             : new ServiceCommand(HttpMethod.Post, "/v1/rate-limits/take", new { limits = all });
     }
 }

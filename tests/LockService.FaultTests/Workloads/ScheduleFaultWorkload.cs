@@ -40,19 +40,31 @@ internal sealed class ScheduleFaultWorkload(ServiceCaller caller, long start, in
     {
         CheckReport found = ScheduleChecker.Check([.. _histories], s_tolerance);
         // Times are those of ZooKeeper's leader. While its clock is wrong they come early or late by as much.
-        bool wereClocksWrong = faults.Faults.Any(fault => fault.Target == NemesisTarget.Servers && fault.Kind.Contains("clock", StringComparison.Ordinal));
+        bool wereClocksWrong = faults.Faults.Any(fault =>
+            fault.Target == NemesisTarget.Servers && fault.Kind.Contains("clock", StringComparison.Ordinal)
+        );
         return [wereClocksWrong ? found with { Violations = [] } : found, LockFaultWorkload.Answers(caller)];
     }
 
     private async Task WorkAsync(Random random, int everyMs, CancellationToken stop, CancellationToken giveUp)
     {
         string name = string.Create(CultureInfo.InvariantCulture, $"every-{everyMs}");
-        var set = new ServiceCommand(HttpMethod.Put, $"/v1/schedules/{name}", new { queue = name, message = new { body = name }, everyMs });
+        var set = new ServiceCommand(
+            HttpMethod.Put,
+            $"/v1/schedules/{name}",
+            new
+            {
+                queue = name,
+                message = new { body = name },
+                everyMs,
+            }
+        );
         Reply? made = (await caller.SettleAsync(random.Next(caller.Count), set, $"{name}-first", giveUp)).Reply;
         DateTimeOffset? first = caller.Judge(made, set) == CallOutcome.Done ? TimeIn(made!.Body, "nextAt") : null;
         while (!stop.IsCancellationRequested)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(random.Next(500, 3_000)), TimeProvider.System, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(TimeSpan.FromMilliseconds(random.Next(500, 3_000)), TimeProvider.System, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await _commands.AskAsync(random, set, giveUp);
         }
 
@@ -69,10 +81,17 @@ internal sealed class ScheduleFaultWorkload(ServiceCaller caller, long start, in
             return;
         }
 
-        _histories.Enqueue(new ScheduleHistory(begin, TimeSpan.FromMilliseconds(everyMs), SkipsMissed: false, messages, TimeIn(state, "nextAt"), readAt));
+        _histories.Enqueue(
+            new ScheduleHistory(begin, TimeSpan.FromMilliseconds(everyMs), SkipsMissed: false, messages, TimeIn(state, "nextAt"), readAt)
+        );
         foreach (string kind in (string[])["schedules", "queues"])
         {
-            await caller.SettleAsync(0, new ServiceCommand(HttpMethod.Delete, $"/v1/{kind}/{name}", Body: null), $"{name}-{kind}-end", giveUp);
+            await caller.SettleAsync(
+                0,
+                new ServiceCommand(HttpMethod.Delete, $"/v1/{kind}/{name}", Body: null),
+                $"{name}-{kind}-end",
+                giveUp
+            );
         }
 
         Interlocked.Decrement(ref _left);
@@ -82,7 +101,7 @@ internal sealed class ScheduleFaultWorkload(ServiceCaller caller, long start, in
     private async Task<List<DateTimeOffset>?> ReadMessagesAsync(string queue, string? last, CancellationToken giveUp)
     {
         var times = new List<DateTimeOffset>();
-        for (string? after = ""; after is not null && last is not null;)
+        for (string? after = ""; after is not null && last is not null; )
         {
             if (await ReadAsync($"/v1/queues/{queue}/messages?state=ready&limit=100&after={after}", giveUp) is not { } page)
             {

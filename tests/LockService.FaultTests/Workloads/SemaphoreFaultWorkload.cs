@@ -57,10 +57,13 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
     }
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-    [
-        PermitChecker.Check(_history, _changes), logs?.Check(_history, _changes) ?? ServerLogs.None, TokenChecker.Check(_history),
-        LeaseChecker.Check(_history, TimeSpan.MaxValue), LockFaultWorkload.Answers(caller),
-    ];
+        [
+            PermitChecker.Check(_history, _changes),
+            logs?.Check(_history, _changes) ?? ServerLogs.None,
+            TokenChecker.Check(_history),
+            LeaseChecker.Check(_history, TimeSpan.MaxValue),
+            LockFaultWorkload.Answers(caller),
+        ];
 
     private static string PathOf(string name) => $"/v1/semaphores/{name}";
 
@@ -76,12 +79,22 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
     private async Task SetAsync(Random random, string name, CancellationToken giveUp)
     {
         int limit = random.Next(2, MostPermits + 1);
-        string[]? members = name == Pool
-            ? [.. Enumerable.Range(0, 2 * MostPermits).OrderBy(_ => random.Next()).Take(limit).Select(number => string.Create(CultureInfo.InvariantCulture, $"m{number}"))]
-            : null;
+        string[]? members =
+            name == Pool
+                ?
+                [
+                    .. Enumerable
+                        .Range(0, 2 * MostPermits)
+                        .OrderBy(_ => random.Next())
+                        .Take(limit)
+                        .Select(number => string.Create(CultureInfo.InvariantCulture, $"m{number}")),
+                ]
+                : null;
         object body = members is null ? new { limit } : new { members };
         TimeSpan invoked = _history.Now;
-        Reply? reply = (await caller.SettleAsync(random.Next(caller.Count), PathOf(name), body, Guid.NewGuid().ToString(), giveUp, HttpMethod.Put)).Reply;
+        Reply? reply = (
+            await caller.SettleAsync(random.Next(caller.Count), PathOf(name), body, Guid.NewGuid().ToString(), giveUp, HttpMethod.Put)
+        ).Reply;
         caller.Judge(reply, $"Setting {name}");
         _changes.Enqueue(new PermitChange(name, invoked, limit, members, reply?.Version));
     }
@@ -95,11 +108,25 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
             TimeSpan wait = random.Next(4) == 0 ? TimeSpan.Zero : Between(random, 200, 4_000);
             var asked = new LockOperation
             {
-                Call = LockCall.Acquire, Lock = name, Owner = string.Create(CultureInfo.InvariantCulture, $"owner-{Interlocked.Increment(ref _owners)}"), Shared = true,
-                Instance = random.Next(caller.Count), Invoked = _history.Now, Completed = default, Outcome = default, Ttl = ttl, Wait = wait,
+                Call = LockCall.Acquire,
+                Lock = name,
+                Owner = string.Create(CultureInfo.InvariantCulture, $"owner-{Interlocked.Increment(ref _owners)}"),
+                Shared = true,
+                Instance = random.Next(caller.Count),
+                Invoked = _history.Now,
+                Completed = default,
+                Outcome = default,
+                Ttl = ttl,
+                Wait = wait,
                 Permits = random.Next(3) == 0 ? random.Next(2, 4) : 1,
             };
-            var body = new { permits = asked.Permits, owner = asked.Owner, ttlMs = (long)ttl.TotalMilliseconds, waitMs = (long)wait.TotalMilliseconds };
+            var body = new
+            {
+                permits = asked.Permits,
+                owner = asked.Owner,
+                ttlMs = (long)ttl.TotalMilliseconds,
+                waitMs = (long)wait.TotalMilliseconds,
+            };
 
             // There may be fewer permits than it wants: 400 when it comes, 409 later.
             LockOperation granted = await AskAsync(asked, "acquire", body, wait, 400, 409, 429);
@@ -116,7 +143,14 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
 
     private async Task HoldAsync(Random random, LockOperation granted, CancellationToken giveUp)
     {
-        LockOperation Later(LockCall call) => granted with { Call = call, Instance = random.Next(caller.Count), Invoked = _history.Now, Waited = TimeSpan.Zero };
+        LockOperation Later(LockCall call) =>
+            granted with
+            {
+                Call = call,
+                Instance = random.Next(caller.Count),
+                Invoked = _history.Now,
+                Waited = TimeSpan.Zero,
+            };
         switch (random.Next(20))
         {
             case 0:
@@ -140,16 +174,36 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
         }
 
         LockOperation release = Later(LockCall.Release);
-        Record(release, (await caller.SettleAsync(
-            release.Instance, $"{PathOf(granted.Lock)}/release", new { leaseId = granted.LeaseId }, $"release-{granted.Owner}", giveUp)).Reply, 410);
+        Record(
+            release,
+            (
+                await caller.SettleAsync(
+                    release.Instance,
+                    $"{PathOf(granted.Lock)}/release",
+                    new { leaseId = granted.LeaseId },
+                    $"release-{granted.Owner}",
+                    giveUp
+                )
+            ).Reply,
+            410
+        );
     }
 
     private async Task<LockOperation> AskAsync(LockOperation asked, string verb, object body, TimeSpan wait, params int[] refusals) =>
-        Record(asked, await caller.PostAsync(asked.Instance, $"{PathOf(asked.Lock)}/{verb}", body, key: null, wait, hangUp: CancellationToken.None), refusals);
+        Record(
+            asked,
+            await caller.PostAsync(asked.Instance, $"{PathOf(asked.Lock)}/{verb}", body, key: null, wait, hangUp: CancellationToken.None),
+            refusals
+        );
 
     private LockOperation Record(LockOperation asked, Reply? reply, params int[] refusals)
     {
-        LockOperation told = asked with { Completed = _history.Now, Status = (int)(reply?.Status ?? 0), Outcome = caller.Judge(reply, asked, refusals) };
+        LockOperation told = asked with
+        {
+            Completed = _history.Now,
+            Status = (int)(reply?.Status ?? 0),
+            Outcome = caller.Judge(reply, asked, refusals),
+        };
         if (told.Outcome == CallOutcome.Done && reply!.Status == HttpStatusCode.OK)
         {
             told = told with
@@ -158,7 +212,9 @@ internal sealed class SemaphoreFaultWorkload(ServiceCaller caller, ServerLogs? l
                 Token = reply.Number("fencingToken"),
                 Ttl = TimeSpan.FromMilliseconds(reply.Number("ttlMs")),
                 Waited = TimeSpan.FromMilliseconds(reply.Number("waitedMs")),
-                Members = reply.Body.TryGetProperty("members", out var members) ? [.. members.EnumerateArray().Select(member => member.GetString()!)] : [],
+                Members = reply.Body.TryGetProperty("members", out var members)
+                    ? [.. members.EnumerateArray().Select(member => member.GetString()!)]
+                    : [],
             };
         }
 

@@ -19,7 +19,8 @@ internal sealed partial class ServerLogs(ZooKeeperEnsemble zooKeeper)
     private const uint LastInEpoch = uint.MaxValue - 1;
 
     /// <summary>Stands in a report where there are no servers.</summary>
-    internal static CheckReport None { get; } = new("log (not checked, the embedded store keeps none)", [], new Dictionary<string, double>());
+    internal static CheckReport None { get; } =
+        new("log (not checked, the embedded store keeps none)", [], new Dictionary<string, double>());
 
     /// <summary>What the log says of locks, and whether the members agree on it.</summary>
     internal CheckReport Check(LockHistory history)
@@ -31,7 +32,10 @@ internal sealed partial class ServerLogs(ZooKeeperEnsemble zooKeeper)
             Violations = [.. report.Violations, .. log.Violations],
             Figures = new Dictionary<string, double>(report.Figures)
             {
-                ["transactions"] = log.Transactions.Count, ["not in all logs"] = log.Missing, ["in one alone"] = log.Discarded, ["gaps in servers' logs"] = gaps,
+                ["transactions"] = log.Transactions.Count,
+                ["not in all logs"] = log.Missing,
+                ["in one alone"] = log.Discarded,
+                ["gaps in servers' logs"] = gaps,
                 ["longest difference of a server's tree, transactions"] = zooKeeper.Servers.Max(server => LongestDifference(server.Log)),
                 ["roll-overs"] = log.Transactions.Count(transaction => unchecked((uint)transaction.Zxid) == LastInEpoch),
             },

@@ -34,7 +34,9 @@ internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, in
         SettledReply begun = await caller.SettleAsync(0, "/v1/transactions", new { then = begin }, "transfers-begin", patience.Over);
         if (caller.Judge(begun.Reply, "The first transaction") == CallOutcome.Done)
         {
-            await Task.WhenAll(Enumerable.Range(0, Payers + Readers).Select(worker => WorkAsync(worker, new Random(seed + worker), stop, patience.Over)));
+            await Task.WhenAll(
+                Enumerable.Range(0, Payers + Readers).Select(worker => WorkAsync(worker, new Random(seed + worker), stop, patience.Over))
+            );
         }
     }
 
@@ -46,7 +48,11 @@ internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, in
     }
 
     public IReadOnlyList<CheckReport> Check(FaultTimeline faults) =>
-        [TransferChecker.Check(_transfers, Accounts, Accounts * Beginning), CounterChecker.Check(_history, _last), LockFaultWorkload.Answers(caller)];
+        [
+            TransferChecker.Check(_transfers, Accounts, Accounts * Beginning),
+            CounterChecker.Check(_history, _last),
+            LockFaultWorkload.Answers(caller),
+        ];
 
     private static string NameOf(int account) => string.Create(CultureInfo.InvariantCulture, $"account-{account}");
 
@@ -72,22 +78,41 @@ internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, in
         object[] enough = random.Next(2) == 0 ? [new { counter = payer, atLeast = amount }] : [];
         object[] operations =
         [
-            new { increment = new { counter = payer, by = -amount, min = 0 } },
+            new
+            {
+                increment = new
+                {
+                    counter = payer,
+                    by = -amount,
+                    min = 0,
+                },
+            },
             new { increment = new { counter = payee, by = amount } },
             new { increment = new { counter = Counter } },
         ];
         TimeSpan invoked = _history.Now;
         (CallOutcome outcome, Reply? reply) = await _commands.AskAsync(
-            random, new ServiceCommand(HttpMethod.Post, "/v1/transactions", new Dictionary<string, object> { ["if"] = enough, ["then"] = operations }), giveUp, refusals: 409);
+            random,
+            new ServiceCommand(
+                HttpMethod.Post,
+                "/v1/transactions",
+                new Dictionary<string, object> { ["if"] = enough, ["then"] = operations }
+            ),
+            giveUp,
+            refusals: 409
+        );
         long[] values = outcome == CallOutcome.Done && reply!.Body.GetProperty("succeeded").GetBoolean() ? ValuesOf(reply) : [];
         outcome = outcome == CallOutcome.Done && values.Length == 0 ? CallOutcome.Refused : outcome;
         Record(invoked, isRead: false, outcome, values);
         if (values is [var paid, var received, var number])
         {
-            Add(new Transfer(
-                number,
-                new Dictionary<string, long> { [payer] = -amount, [payee] = amount },
-                new Dictionary<string, long> { [payer] = paid, [payee] = received }));
+            Add(
+                new Transfer(
+                    number,
+                    new Dictionary<string, long> { [payer] = -amount, [payee] = amount },
+                    new Dictionary<string, long> { [payer] = paid, [payee] = received }
+                )
+            );
         }
     }
 
@@ -97,7 +122,10 @@ internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, in
         string[] accounts = [.. Enumerable.Range(0, Accounts).Select(NameOf)];
         TimeSpan invoked = _history.Now;
         (CallOutcome outcome, Reply? reply) = await _commands.AskAsync(
-            random, new ServiceCommand(HttpMethod.Post, "/v1/transactions", new { then = accounts.Append(Counter).Select(Read) }), giveUp);
+            random,
+            new ServiceCommand(HttpMethod.Post, "/v1/transactions", new { then = accounts.Append(Counter).Select(Read) }),
+            giveUp
+        );
         if (outcome != CallOutcome.Done)
         {
             return null;
@@ -109,7 +137,8 @@ internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, in
         return values[^1];
     }
 
-    private static long[] ValuesOf(Reply reply) => [.. reply.Body.GetProperty("results").EnumerateArray().Select(result => result.GetProperty("value").GetInt64())];
+    private static long[] ValuesOf(Reply reply) =>
+        [.. reply.Body.GetProperty("results").EnumerateArray().Select(result => result.GetProperty("value").GetInt64())];
 
     private void Add(Transfer transfer)
     {
@@ -119,8 +148,16 @@ internal sealed class TransferFaultWorkload(ServiceCaller caller, long start, in
         }
     }
 
-    private void Record(TimeSpan invoked, bool isRead, CallOutcome outcome, long[] values) => _history.Add(new CounterOperation
-    {
-        Counter = Counter, IsRead = isRead, Invoked = invoked, Completed = _history.Now, Outcome = outcome, Values = [.. values.TakeLast(1)],
-    });
+    private void Record(TimeSpan invoked, bool isRead, CallOutcome outcome, long[] values) =>
+        _history.Add(
+            new CounterOperation
+            {
+                Counter = Counter,
+                IsRead = isRead,
+                Invoked = invoked,
+                Completed = _history.Now,
+                Outcome = outcome,
+                Values = [.. values.TakeLast(1)],
+            }
+        );
 }

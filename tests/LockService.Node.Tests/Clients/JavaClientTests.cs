@@ -9,21 +9,36 @@ public sealed class JavaClientTests(ZooKeeperFixture node) : IClassFixture<ZooKe
 {
     private static readonly string[] s_jars =
     [
-        "curator-recipes.jar", "curator-framework.jar", "curator-client.jar", "guava.jar", "zookeeper.jar", "zookeeper-jute.jar", "commons-cli.jar",
-        "slf4j-api.jar", "slf4j-nop.jar", "netty-handler.jar", "netty-transport.jar", "netty-common.jar", "netty-buffer.jar",
+        "curator-recipes.jar",
+        "curator-framework.jar",
+        "curator-client.jar",
+        "guava.jar",
+        "zookeeper.jar",
+        "zookeeper-jute.jar",
+        "commons-cli.jar",
+        "slf4j-api.jar",
+        "slf4j-nop.jar",
+        "netty-handler.jar",
+        "netty-transport.jar",
+        "netty-common.jar",
+        "netty-buffer.jar",
     ];
 
     [Fact]
-    public async Task Curators_recipes_work() => Assert.Equal(
-        ["lock 100", "counter 100", "queue 25 true", "leader true", "cache true"],
-        await RunAsync(Repository.File("tests/LockService.Node.Tests/Clients/CuratorRecipes.java"), node.Server.ConnectString));
+    public async Task Curators_recipes_work() =>
+        Assert.Equal(
+            ["lock 100", "counter 100", "queue 25 true", "leader true", "cache true"],
+            await RunAsync(Repository.File("tests/LockService.Node.Tests/Clients/CuratorRecipes.java"), node.Server.ConnectString)
+        );
 
     [Fact]
     public async Task ZooKeepers_shell_works()
     {
         await ShellAsync("create", "/shell", "text");
         Assert.Contains("text", await ShellAsync("get", "/shell"));
-        Assert.Contains(await ShellAsync("ls", "/"), line => line.Contains("shell", StringComparison.Ordinal) && line.Contains("zookeeper", StringComparison.Ordinal));
+        Assert.Contains(await ShellAsync("ls", "/"), line =>
+            line.Contains("shell", StringComparison.Ordinal) && line.Contains("zookeeper", StringComparison.Ordinal)
+        );
     }
 
     private Task<string[]> ShellAsync(params string[] command) =>
@@ -34,8 +49,16 @@ public sealed class JavaClientTests(ZooKeeperFixture node) : IClassFixture<ZooKe
     {
         string classPath = string.Join(':', s_jars.Select(jar => Path.Combine("/usr/share/java", jar)));
         using Process java = Process.Start(
-            new ProcessStartInfo("java", ["-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", classPath, .. arguments]) { RedirectStandardOutput = true })!;
-        string output = await Eventually.CompletesAsync($"{arguments[0]} ends", java.StandardOutput.ReadToEndAsync(), TimeSpan.FromMinutes(3));
+            new ProcessStartInfo("java", ["-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", classPath, .. arguments])
+            {
+                RedirectStandardOutput = true,
+            }
+        )!;
+        string output = await Eventually.CompletesAsync(
+            $"{arguments[0]} ends",
+            java.StandardOutput.ReadToEndAsync(),
+            TimeSpan.FromMinutes(3)
+        );
         return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

@@ -62,7 +62,12 @@ public sealed class KazooTests(ZooKeeperFixture node) : IClassFixture<ZooKeeperF
         Assert.Equal("012345678", (await _two.EvaluateAsync("b''.join([zk.Queue('/queue').get() for _ in range(9)])")).GetString());
         Assert.Equal(
             "012345678",
-            (await _two.EvaluateAsync("b''.join([(queue := zk.LockingQueue('/locking')).get(5) + (b'' if queue.consume() else b'?') for _ in range(9)])")).GetString());
+            (
+                await _two.EvaluateAsync(
+                    "b''.join([(queue := zk.LockingQueue('/locking')).get(5) + (b'' if queue.consume() else b'?') for _ in range(9)])"
+                )
+            ).GetString()
+        );
     }
 
     [Fact]
@@ -73,8 +78,11 @@ public sealed class KazooTests(ZooKeeperFixture node) : IClassFixture<ZooKeeperF
 
         await _two.EvaluateAsync("zk.create('/watched/child')");
 
-        await Eventually.TrueAsync("the child is seen", async () => (await _one.EvaluateAsync("seen")).GetRawText() == """[[], ["child"]]""");
+        await Eventually.TrueAsync("the child is seen", async () =>
+            (await _one.EvaluateAsync("seen")).GetRawText() == """[[], ["child"]]"""
+        );
     }
 
-    private Task<JsonElement[]> EvaluateOnBothAsync(string expression) => Task.WhenAll(_one.EvaluateAsync(expression), _two.EvaluateAsync(expression));
+    private Task<JsonElement[]> EvaluateOnBothAsync(string expression) =>
+        Task.WhenAll(_one.EvaluateAsync(expression), _two.EvaluateAsync(expression));
 }

@@ -50,7 +50,12 @@ public sealed class BadClientTests : IAsyncLifetime
         using WireConnection client = Connect();
         using var writer = new JuteWriter();
         // Header, path, length of the data, list and flags take 52 bytes.
-        var request = new Request(OpCode.Create) { Path = "/long", Data = new byte[1_048_575 - 52], Number = 0 };
+        var request = new Request(OpCode.Create)
+        {
+            Path = "/long",
+            Data = new byte[1_048_575 - 52],
+            Number = 0,
+        };
 
         request.WriteTo(writer, 1);
         client.Send(writer.Written);
@@ -117,7 +122,12 @@ public sealed class BadClientTests : IAsyncLifetime
     {
         using WireConnection client = Connect();
         using var writer = new JuteWriter();
-        new Request(OpCode.Create) { Path = "/large", Data = new byte[1_000_000], Number = 0 }.WriteTo(writer, 1);
+        new Request(OpCode.Create)
+        {
+            Path = "/large",
+            Data = new byte[1_000_000],
+            Number = 0,
+        }.WriteTo(writer, 1);
         for (int i = 0; i < 3_000; i++)
         {
             new Request(OpCode.GetData) { Path = "/large" }.WriteTo(writer, 2 + i);
@@ -133,8 +143,16 @@ public sealed class BadClientTests : IAsyncLifetime
     {
         using WireConnection client = Connect();
         using var writer = new JuteWriter();
-        new Request(OpCode.Create) { Path = "/large", Data = new byte[1_000_000], Number = 0 }.WriteTo(writer, 1);
-        new Request(OpCode.MultiRead) { Parts = [.. Enumerable.Repeat(new Request(OpCode.GetData) { Path = "/large" }, 10_000)] }.WriteTo(writer, 2);
+        new Request(OpCode.Create)
+        {
+            Path = "/large",
+            Data = new byte[1_000_000],
+            Number = 0,
+        }.WriteTo(writer, 1);
+        new Request(OpCode.MultiRead) { Parts = [.. Enumerable.Repeat(new Request(OpCode.GetData) { Path = "/large" }, 10_000)] }.WriteTo(
+            writer,
+            2
+        );
 
         client.Send(writer.Written);
 
@@ -182,7 +200,13 @@ public sealed class BadClientTests : IAsyncLifetime
     public async Task Thousands_of_connections_leave_nothing_behind()
     {
         int before = Directory.GetFiles("/proc/self/fd").Length;
-        byte[][] beginnings = [[], [0, 0], [0, 0, 0, 45, 0], [0xff, 0xff, 0xff, 0xff]];
+        byte[][] beginnings =
+        [
+            [],
+            [0, 0],
+            [0, 0, 0, 45, 0],
+            [0xff, 0xff, 0xff, 0xff],
+        ];
 
         Parallel.For(0, 3_000, new ParallelOptions { MaxDegreeOfParallelism = 20 }, i =>
         {

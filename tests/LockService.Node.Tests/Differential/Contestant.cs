@@ -59,7 +59,12 @@ internal sealed class Contestant(int port, int clients, bool isOld) : IDisposabl
         {
             if (request.Op != OpCode.Error)
             {
-                int xid = request.Op switch { OpCode.Ping => Xid.Ping, OpCode.Auth => Xid.Auth, _ => ++client.LastXid };
+                int xid = request.Op switch
+                {
+                    OpCode.Ping => Xid.Ping,
+                    OpCode.Auth => Xid.Auth,
+                    _ => ++client.LastXid,
+                };
                 request.WriteTo(_writer, xid, Text.Zxids.ZxidOf(request.Long));
             }
         }
@@ -113,7 +118,7 @@ internal sealed class Contestant(int port, int clients, bool isOld) : IDisposabl
 
     private void ReceiveAll(Client client, IReadOnlyList<Request> requests)
     {
-        for (int answered = 0; answered < requests.Count;)
+        for (int answered = 0; answered < requests.Count; )
         {
             if (!client.Connection!.TryReceive(out ReadOnlySpan<byte> frame))
             {

@@ -26,13 +26,16 @@ public sealed class DifferentialTests(ITestOutputHelper output) : IDisposable
     private const int Clients = 6;
 
     /// <summary>20,000, a million with LOCKSERVICE_LONG=1, or as many as LOCKSERVICE_DIFFERENTIAL says.</summary>
-    private static readonly int s_requests = Environment.GetEnvironmentVariable("LOCKSERVICE_DIFFERENTIAL") is { Length: > 0 } given
-        ? int.Parse(given, CultureInfo.InvariantCulture)
-        : Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 1_000_000 : 20_000;
+    private static readonly int s_requests =
+        Environment.GetEnvironmentVariable("LOCKSERVICE_DIFFERENTIAL") is { Length: > 0 } given
+            ? int.Parse(given, CultureInfo.InvariantCulture)
+        : Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 1_000_000
+        : 20_000;
 
-    private static readonly int s_seed = Environment.GetEnvironmentVariable("LOCKSERVICE_SEED") is { Length: > 0 } given
-        ? int.Parse(given, CultureInfo.InvariantCulture)
-        : s_requests > 20_000 ? Random.Shared.Next() : 1;
+    private static readonly int s_seed =
+        Environment.GetEnvironmentVariable("LOCKSERVICE_SEED") is { Length: > 0 } given ? int.Parse(given, CultureInfo.InvariantCulture)
+        : s_requests > 20_000 ? Random.Shared.Next()
+        : 1;
 
     /// <summary>Where <c>tests/run.sh</c> puts a newer ZooKeeper than this machine's.</summary>
     private static readonly string s_fetched = Repository.File("artifacts/zookeeper");
@@ -41,11 +44,32 @@ public sealed class DifferentialTests(ITestOutputHelper output) : IDisposable
     [
         .. new[]
         {
-            OpCode.Create, OpCode.Create2, OpCode.CreateContainer, OpCode.CreateTtl, OpCode.Delete, OpCode.SetData, OpCode.SetAcl, OpCode.Exists, OpCode.GetData,
-            OpCode.GetChildren, OpCode.GetChildren2, OpCode.GetAcl, OpCode.Multi, OpCode.MultiRead, OpCode.SetWatches, OpCode.CloseSession,
+            OpCode.Create,
+            OpCode.Create2,
+            OpCode.CreateContainer,
+            OpCode.CreateTtl,
+            OpCode.Delete,
+            OpCode.SetData,
+            OpCode.SetAcl,
+            OpCode.Exists,
+            OpCode.GetData,
+            OpCode.GetChildren,
+            OpCode.GetChildren2,
+            OpCode.GetAcl,
+            OpCode.Multi,
+            OpCode.MultiRead,
+            OpCode.SetWatches,
+            OpCode.CloseSession,
         }.Select(op => (op, ErrorCode.Ok)),
-        .. new[] { ErrorCode.NoNode, ErrorCode.NodeExists, ErrorCode.BadVersion, ErrorCode.NotEmpty, ErrorCode.NoChildrenForEphemerals, ErrorCode.BadArguments }
-            .Select(error => (OpCode.Error, error)),
+        .. new[]
+        {
+            ErrorCode.NoNode,
+            ErrorCode.NodeExists,
+            ErrorCode.BadVersion,
+            ErrorCode.NotEmpty,
+            ErrorCode.NoChildrenForEphemerals,
+            ErrorCode.BadArguments,
+        }.Select(error => (OpCode.Error, error)),
     ];
 
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-node-").FullName;
@@ -56,19 +80,26 @@ public sealed class DifferentialTests(ITestOutputHelper output) : IDisposable
     public async Task The_node_answers_as_Apache_ZooKeeper_does()
     {
         var options = new ZooKeeperServerOptions();
-        await using ZooKeeperServer apache = await ZooKeeperServer.StartNewAsync(options with
-        {
-            Jars = options.Jars ?? (Directory.Exists(s_fetched) ? s_fetched : null),
-            Config = new Dictionary<string, string> { ["maxSessionTimeout"] = "600000" },
-            SystemProperties = new Dictionary<string, string>
+        await using ZooKeeperServer apache = await ZooKeeperServer.StartNewAsync(
+            options with
             {
-                ["znode.container.checkIntervalMs"] = "3600000",
-                ["zookeeper.digest.enabled"] = "false",
-                // It tells of each refusal otherwise.
-                ["org.slf4j.simpleLogger.defaultLogLevel"] = "off",
-            },
-        });
-        var nodeOptions = new NodeOptions { Directory = _directory, Port = FreePort.Next(), SweepInterval = TimeSpan.FromHours(1) };
+                Jars = options.Jars ?? (Directory.Exists(s_fetched) ? s_fetched : null),
+                Config = new Dictionary<string, string> { ["maxSessionTimeout"] = "600000" },
+                SystemProperties = new Dictionary<string, string>
+                {
+                    ["znode.container.checkIntervalMs"] = "3600000",
+                    ["zookeeper.digest.enabled"] = "false",
+                    // It tells of each refusal otherwise.
+                    ["org.slf4j.simpleLogger.defaultLogLevel"] = "off",
+                },
+            }
+        );
+        var nodeOptions = new NodeOptions
+        {
+            Directory = _directory,
+            Port = FreePort.Next(),
+            SweepInterval = TimeSpan.FromHours(1),
+        };
         string version = await apache.VersionAsync();
         bool isOld = Version.Parse(version) < new Version(3, 9, 3);
         using var duel = new Duel(apache.Port, nodeOptions.Port.Value, Clients, isOld);
@@ -89,15 +120,27 @@ public sealed class DifferentialTests(ITestOutputHelper output) : IDisposable
             duel.Run(random, s_requests / 2);
         }
 
-        string run = $"{s_requests} requests with LOCKSERVICE_SEED={s_seed}, ZooKeeper {version}, "
+        string run =
+            $"{s_requests} requests with LOCKSERVICE_SEED={s_seed}, ZooKeeper {version}, "
             + $"{TimeProvider.System.GetElapsedTime(start).TotalSeconds:f1} s";
         output.WriteLine(run);
-        output.WriteLine(string.Join(", ", duel.Results.OrderBy(result => result.Key).Select(result => $"{result.Key.Op} {result.Key.Error} {result.Value}")));
+        output.WriteLine(
+            string.Join(
+                ", ",
+                duel.Results.OrderBy(result => result.Key).Select(result => $"{result.Key.Op} {result.Key.Error} {result.Value}")
+            )
+        );
         if (duel.Difference is not null)
         {
             using ZooKeeperNode node = Start(nodeOptions);
             IReadOnlyList<Request> few = new Shortening(apache.Port, nodeOptions.Port.Value, Clients, isOld).Shorten(duel.History);
-            Assert.Fail($"{run}\n{duel.Difference}\nThese make a difference, too:\n{string.Join('\n', few)}".Replace("\0", "\\0", StringComparison.Ordinal));
+            Assert.Fail(
+                $"{run}\n{duel.Difference}\nThese make a difference, too:\n{string.Join('\n', few)}".Replace(
+                    "\0",
+                    "\\0",
+                    StringComparison.Ordinal
+                )
+            );
         }
 
         // Servers that refuse everything would agree, too.

@@ -39,14 +39,19 @@ internal sealed class Duel(int apachePort, int nodePort, int clients, bool isOld
     internal void Disconnect() => Run(Enumerable.Range(0, clients).Select(client => new Request(OpCode.Error) { Client = client }));
 
     /// <summary>Carries out so many random requests.</summary>
-    internal void Run(RandomRequests random, int count) => Run(Enumerable.Range(0, count).Select(_ =>
-    {
-        random.LastZxid = _apache.Text.Zxids.Last;
-        random.AddNumbered(_apache.Text.Numbered);
-        _apache.Text.Numbered.Clear();
-        _node.Text.Numbered.Clear();
-        return random.Next();
-    }));
+    internal void Run(RandomRequests random, int count) =>
+        Run(
+            Enumerable
+                .Range(0, count)
+                .Select(_ =>
+                {
+                    random.LastZxid = _apache.Text.Zxids.Last;
+                    random.AddNumbered(_apache.Text.Numbered);
+                    _apache.Text.Numbered.Clear();
+                    _node.Text.Numbered.Clear();
+                    return random.Next();
+                })
+        );
 
     /// <summary>
     /// Requests of one client are on the way together. Before another client's turn all are answered, so that both servers see one order.
@@ -91,7 +96,8 @@ internal sealed class Duel(int apachePort, int nodePort, int clients, bool isOld
         if (!expected.SequenceEqual(actual))
         {
             int at = expected.Zip(actual).TakeWhile(lines => lines.First == lines.Second).Count();
-            Difference = $"Apache: {expected.ElementAtOrDefault(at)}\nnode:   {actual.ElementAtOrDefault(at)}\nafter:  {actual.ElementAtOrDefault(at - 1)}";
+            Difference =
+                $"Apache: {expected.ElementAtOrDefault(at)}\nnode:   {actual.ElementAtOrDefault(at)}\nafter:  {actual.ElementAtOrDefault(at - 1)}";
         }
     }
 }

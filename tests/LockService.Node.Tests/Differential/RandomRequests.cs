@@ -17,8 +17,30 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
 
     private static readonly string?[] s_strangePaths =
     [
-        null, "", "/", "//", "a", "/a/", "/a//b", "/a/.", "/a/..", "/.", "/./a", "/a/b/", "/a\0", "/a\u0001b", "/a\u007f", "/ä ö", "/a b", "/\ue000", "/\uffff",
-        "/zookeeper", "/zookeeper/quota", "/zookeeper/config", "/zookeeper/a", "/a/b/c/d/e",
+        null,
+        "",
+        "/",
+        "//",
+        "a",
+        "/a/",
+        "/a//b",
+        "/a/.",
+        "/a/..",
+        "/.",
+        "/./a",
+        "/a/b/",
+        "/a\0",
+        "/a\u0001b",
+        "/a\u007f",
+        "/ä ö",
+        "/a b",
+        "/\ue000",
+        "/\uffff",
+        "/zookeeper",
+        "/zookeeper/quota",
+        "/zookeeper/config",
+        "/zookeeper/a",
+        "/a/b/c/d/e",
     ];
 
     /// <summary>The user <c>bob</c> may do everything in each list that is accepted, so that no node becomes immortal.</summary>
@@ -85,13 +107,20 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
         }
 
         // What is wrong with these is not answered at all, or is nothing.
-        bool hasBody = request.Op is not (OpCode.Error or OpCode.Auth or OpCode.Sasl or OpCode.Ping or OpCode.WhoAmI or OpCode.CloseSession or OpCode.Check);
-        return isOld || !hasBody ? request : _random.Next(300) switch
-        {
-            0 => request with { Missing = _random.Next(1, 30) },
-            1 when MayHaveWrongBit(request) && request.Parts.All(MayHaveWrongBit) => request with { WrongBit = _random.Next(1, 10_000) },
-            _ => request,
-        };
+        bool hasBody =
+            request.Op
+            is not (OpCode.Error or OpCode.Auth or OpCode.Sasl or OpCode.Ping or OpCode.WhoAmI or OpCode.CloseSession or OpCode.Check);
+        return isOld || !hasBody
+            ? request
+            : _random.Next(300) switch
+            {
+                0 => request with { Missing = _random.Next(1, 30) },
+                1 when MayHaveWrongBit(request) && request.Parts.All(MayHaveWrongBit) => request with
+                {
+                    WrongBit = _random.Next(1, 10_000),
+                },
+                _ => request,
+            };
     }
 
     /// <summary>A time to live with the wrong flag would end Apache's process, and each server has zxids of its own.</summary>
@@ -101,55 +130,79 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
     /// Whether both servers make the same of no path. Apache refuses a change without one, as the node does, but counts a transaction; it sets watches
     /// that never fire at no path; and it counts the root among the descendants of an empty path.
     /// </summary>
-    private static bool AllowsStrange(Request request) => request.Op switch
-    {
-        OpCode.GetData or OpCode.Exists or OpCode.GetChildren or OpCode.GetChildren2 or OpCode.GetAcl or OpCode.Sync or OpCode.GetEphemerals => true,
-        OpCode.GetAllChildrenNumber => request.Path is null,
-        _ => request.Path is not null,
-    };
+    private static bool AllowsStrange(Request request) =>
+        request.Op switch
+        {
+            OpCode.GetData
+            or OpCode.Exists
+            or OpCode.GetChildren
+            or OpCode.GetChildren2
+            or OpCode.GetAcl
+            or OpCode.Sync
+            or OpCode.GetEphemerals => true,
+            OpCode.GetAllChildrenNumber => request.Path is null,
+            _ => request.Path is not null,
+        };
 
     /// <summary>
     /// Older servers do not answer a lone check, have one kind of watch for each path and at times find one that has fired, let everybody see that a node
     /// exists, judge the flags of a transaction's parts one by one, give no Stat there, and do not count a transaction that they cannot read.
     /// </summary>
-    private static bool IsOld(Request request) => ReferenceEquals(request.Acl, Acl.Open) && request.Op switch
-    {
-        OpCode.Check or OpCode.AddWatch or OpCode.SetWatches2 or OpCode.CheckWatches or OpCode.RemoveWatches => false,
-        OpCode.Multi => request.Parts.All(part => part.Path is not null
-            && (part.Op is OpCode.Delete or OpCode.SetData or OpCode.Check || (part.Op == OpCode.Create && part.Number is >= 0 and < 4 && IsOld(part)))),
-        _ => true,
-    };
-
-    private Request Draw() => _random.Next(1000) switch
-    {
-        < 200 => Creation(),
-        < 330 => Deletion(),
-        < 430 => SetData(),
-        < 450 => new Request(OpCode.SetAcl) { Path = Path(), Acl = List(), Number = Version() },
-        < 520 => Read(OpCode.GetData),
-        < 600 => Read(OpCode.Exists),
-        < 650 => Read(OpCode.GetChildren),
-        < 690 => Read(OpCode.GetChildren2),
-        < 715 => new Request(OpCode.GetAcl) { Path = Path() },
-        < 725 => new Request(OpCode.GetAllChildrenNumber) { Path = Path() },
-        < 740 => new Request(OpCode.GetEphemerals) { Path = Pick(["/", "", " ", "/a", "/a/", Path()]) },
-        < 750 => new Request(OpCode.Sync) { Path = Path() },
-        < 755 => new Request(OpCode.Ping),
-        < 760 => new Request(OpCode.WhoAmI),
-        < 860 => new Request(OpCode.Multi) { Parts = [.. Enumerable.Range(0, _random.Next(11)).Select(_ => Part())] },
-        < 880 => new Request(OpCode.MultiRead)
+    private static bool IsOld(Request request) =>
+        ReferenceEquals(request.Acl, Acl.Open)
+        && request.Op switch
         {
-            Parts = [.. Enumerable.Range(0, _random.Next(6)).Select(_ => Read(Pick([OpCode.GetData, OpCode.GetChildren])))],
-        },
-        < 920 => new Request(OpCode.AddWatch) { Path = Path(), Number = _random.Next(30) == 0 ? 2 : _random.Next(2) },
-        < 950 => new Request(OpCode.RemoveWatches) { Path = Path(), Number = _random.Next(30) == 0 ? 6 : _random.Next(1, 6) },
-        < 965 => new Request(OpCode.CheckWatches) { Path = Path(), Number = _random.Next(30) == 0 ? 0 : _random.Next(1, 6) },
-        < 985 => Restoration(),
-        < 990 => Authentication(),
-        < 992 => new Request(OpCode.CloseSession),
-        < 998 => new Request(OpCode.Error),
-        _ => Pick([new Request((OpCode)_random.Next(108, 1000)), new Request(OpCode.Check) { Path = "/a" }, new Request(OpCode.Sasl) { Data = [] }]),
-    };
+            OpCode.Check or OpCode.AddWatch or OpCode.SetWatches2 or OpCode.CheckWatches or OpCode.RemoveWatches => false,
+            OpCode.Multi => request.Parts.All(part =>
+                part.Path is not null
+                && (
+                    part.Op is OpCode.Delete or OpCode.SetData or OpCode.Check
+                    || (part.Op == OpCode.Create && part.Number is >= 0 and < 4 && IsOld(part))
+                )
+            ),
+            _ => true,
+        };
+
+    private Request Draw() =>
+        _random.Next(1000) switch
+        {
+            < 200 => Creation(),
+            < 330 => Deletion(),
+            < 430 => SetData(),
+            < 450 => new Request(OpCode.SetAcl)
+            {
+                Path = Path(),
+                Acl = List(),
+                Number = Version(),
+            },
+            < 520 => Read(OpCode.GetData),
+            < 600 => Read(OpCode.Exists),
+            < 650 => Read(OpCode.GetChildren),
+            < 690 => Read(OpCode.GetChildren2),
+            < 715 => new Request(OpCode.GetAcl) { Path = Path() },
+            < 725 => new Request(OpCode.GetAllChildrenNumber) { Path = Path() },
+            < 740 => new Request(OpCode.GetEphemerals) { Path = Pick(["/", "", " ", "/a", "/a/", Path()]) },
+            < 750 => new Request(OpCode.Sync) { Path = Path() },
+            < 755 => new Request(OpCode.Ping),
+            < 760 => new Request(OpCode.WhoAmI),
+            < 860 => new Request(OpCode.Multi) { Parts = [.. Enumerable.Range(0, _random.Next(11)).Select(_ => Part())] },
+            < 880 => new Request(OpCode.MultiRead)
+            {
+                Parts = [.. Enumerable.Range(0, _random.Next(6)).Select(_ => Read(Pick([OpCode.GetData, OpCode.GetChildren])))],
+            },
+            < 920 => new Request(OpCode.AddWatch) { Path = Path(), Number = _random.Next(30) == 0 ? 2 : _random.Next(2) },
+            < 950 => new Request(OpCode.RemoveWatches) { Path = Path(), Number = _random.Next(30) == 0 ? 6 : _random.Next(1, 6) },
+            < 965 => new Request(OpCode.CheckWatches) { Path = Path(), Number = _random.Next(30) == 0 ? 0 : _random.Next(1, 6) },
+            < 985 => Restoration(),
+            < 990 => Authentication(),
+            < 992 => new Request(OpCode.CloseSession),
+            < 998 => new Request(OpCode.Error),
+            _ => Pick([
+                new Request((OpCode)_random.Next(108, 1000)),
+                new Request(OpCode.Check) { Path = "/a" },
+                new Request(OpCode.Sasl) { Data = [] },
+            ]),
+        };
 
     private Request Creation()
     {
@@ -168,7 +221,10 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
             Data = Data(),
             Acl = List(),
             Number = flags,
-            Long = op != OpCode.CreateTtl ? 0 : _random.Next(20) == 0 ? Pick([0, -1, 1L << 40, (1L << 40) - 1]) : 100_000_000,
+            Long =
+                op != OpCode.CreateTtl ? 0
+                : _random.Next(20) == 0 ? Pick([0, -1, 1L << 40, (1L << 40) - 1])
+                : 100_000_000,
         };
     }
 
@@ -185,18 +241,25 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
         return new Request(OpCode.Delete) { Path = Path(), Number = Version() };
     }
 
-    private Request SetData() => new(OpCode.SetData) { Path = Path(), Data = Data(), Number = Version() };
+    private Request SetData() =>
+        new(OpCode.SetData)
+        {
+            Path = Path(),
+            Data = Data(),
+            Number = Version(),
+        };
 
     private Request Read(OpCode op) => new(op) { Path = Path(), Watch = _random.Next(3) == 0 };
 
-    private Request Part() => _random.Next(100) switch
-    {
-        < 45 => Creation(),
-        < 70 => Deletion(),
-        < 85 => SetData(),
-        < 99 => new Request(OpCode.Check) { Path = Path(), Number = Version() },
-        _ => Read(OpCode.GetData),
-    };
+    private Request Part() =>
+        _random.Next(100) switch
+        {
+            < 45 => Creation(),
+            < 70 => Deletion(),
+            < 85 => SetData(),
+            < 99 => new Request(OpCode.Check) { Path = Path(), Number = Version() },
+            _ => Read(OpCode.GetData),
+        };
 
     private Request Restoration()
     {
@@ -204,18 +267,24 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
         return new Request(hasPersistent ? OpCode.SetWatches2 : OpCode.SetWatches)
         {
             Long = _random.NextInt64(LastZxid + 1),
-            Watches = [.. Enumerable.Range(0, hasPersistent ? 5 : 3).Select(_ => Enumerable.Range(0, _random.Next(4)).Select(_ => Path() ?? "").ToArray())],
+            Watches =
+            [
+                .. Enumerable
+                    .Range(0, hasPersistent ? 5 : 3)
+                    .Select(_ => Enumerable.Range(0, _random.Next(4)).Select(_ => Path() ?? "").ToArray()),
+            ],
         };
     }
 
-    private Request Authentication() => _random.Next(8) switch
-    {
-        0 => new Request(OpCode.Auth) { Path = Pick(["unknown", "world", "auth"]), Data = "x"u8.ToArray() },
-        1 => new Request(OpCode.Auth) { Path = "ip", Data = "x"u8.ToArray() },
-        2 => new Request(OpCode.Auth) { Path = "digest", Data = "alice:ä:b"u8.ToArray() },
-        3 => new Request(OpCode.Auth) { Path = "digest", Data = "carol"u8.ToArray() },
-        _ => new Request(OpCode.Auth) { Path = "digest", Data = "bob:pw"u8.ToArray() },
-    };
+    private Request Authentication() =>
+        _random.Next(8) switch
+        {
+            0 => new Request(OpCode.Auth) { Path = Pick(["unknown", "world", "auth"]), Data = "x"u8.ToArray() },
+            1 => new Request(OpCode.Auth) { Path = "ip", Data = "x"u8.ToArray() },
+            2 => new Request(OpCode.Auth) { Path = "digest", Data = "alice:ä:b"u8.ToArray() },
+            3 => new Request(OpCode.Auth) { Path = "digest", Data = "carol"u8.ToArray() },
+            _ => new Request(OpCode.Auth) { Path = "digest", Data = "bob:pw"u8.ToArray() },
+        };
 
     private string? Path()
     {
@@ -239,17 +308,25 @@ internal sealed class RandomRequests(int seed, int clients, bool isOld)
         return path;
     }
 
-    private byte[]? Data() => _random.Next(10) switch
-    {
-        0 => null,
-        1 => [],
-        2 when _random.Next(20) == 0 => new byte[10_000],
-        _ => [(byte)_random.Next(256)],
-    };
+    private byte[]? Data() =>
+        _random.Next(10) switch
+        {
+            0 => null,
+            1 => [],
+            2 when _random.Next(20) == 0 => new byte[10_000],
+            _ => [(byte)_random.Next(256)],
+        };
 
     private IReadOnlyList<Acl> List() => _random.Next(8) == 0 ? Pick(s_lists) : Acl.Open;
 
-    private int Version() => _random.Next(8) switch { 0 => 0, 1 => _random.Next(4), 2 when _random.Next(10) == 0 => -2, _ => -1 };
+    private int Version() =>
+        _random.Next(8) switch
+        {
+            0 => 0,
+            1 => _random.Next(4),
+            2 when _random.Next(10) == 0 => -2,
+            _ => -1,
+        };
 
     private T Pick<T>(IReadOnlyList<T> values) => values[_random.Next(values.Count)];
 }

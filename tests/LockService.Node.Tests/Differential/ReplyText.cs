@@ -34,8 +34,15 @@ internal sealed class ReplyText(bool isOld)
         var reader = new JuteReader(frame);
         _text.Clear().Append("notification ").Append(reader.ReadInt() == Xid.Notification);
         zxid = isOld ? Math.Min(reader.ReadLong(), -1) : reader.ReadLong();
-        _text.Append(' ').Append(reader.ReadInt()).Append(' ').Append((WatchEventType)reader.ReadInt()).Append(' ').Append(reader.ReadInt())
-            .Append(' ').Append(reader.ReadString());
+        _text
+            .Append(' ')
+            .Append(reader.ReadInt())
+            .Append(' ')
+            .Append((WatchEventType)reader.ReadInt())
+            .Append(' ')
+            .Append(reader.ReadInt())
+            .Append(' ')
+            .Append(reader.ReadString());
         AddZxid(zxid);
         return Ended(ref reader);
     }
@@ -174,10 +181,21 @@ internal sealed class ReplyText(bool isOld)
         AddZxid(stat.ModifiedZxid);
         _text.Append(" p");
         AddZxid(stat.ChildrenZxid);
-        _text.Append(" v ").Append(stat.Version).Append(' ').Append(stat.ChildVersion).Append(' ').Append(stat.AclVersion)
-            .Append(" owner ").Append(_sessions.TryGetValue(stat.EphemeralOwner, out int owner) ? owner : stat.EphemeralOwner)
-            .Append(" length ").Append(stat.DataLength).Append(" children ").Append(stat.ChildCount)
-            .Append(stat.CreatedAt == 0 ? " no ctime" : "").Append(stat.ModifiedAt == 0 ? " no mtime" : "")
+        _text
+            .Append(" v ")
+            .Append(stat.Version)
+            .Append(' ')
+            .Append(stat.ChildVersion)
+            .Append(' ')
+            .Append(stat.AclVersion)
+            .Append(" owner ")
+            .Append(_sessions.TryGetValue(stat.EphemeralOwner, out int owner) ? owner : stat.EphemeralOwner)
+            .Append(" length ")
+            .Append(stat.DataLength)
+            .Append(" children ")
+            .Append(stat.ChildCount)
+            .Append(stat.CreatedAt == 0 ? " no ctime" : "")
+            .Append(stat.ModifiedAt == 0 ? " no mtime" : "")
             .Append(stat.ModifiedAt == stat.CreatedAt || stat.ModifiedZxid != stat.CreatedZxid ? "" : " changed without a change");
     }
 

@@ -23,7 +23,7 @@ internal sealed class Shortening(int apachePort, int nodePort, int clients, bool
 
         for (int size = requests.Count / 2; size > 0; size /= 2)
         {
-            for (int at = 0; at < requests.Count && TimeProvider.System.GetElapsedTime(_start) < s_patience;)
+            for (int at = 0; at < requests.Count && TimeProvider.System.GetElapsedTime(_start) < s_patience; )
             {
                 IReadOnlyList<Request> fewer = [.. requests.Take(at), .. requests.Skip(at + size)];
                 if (MakeDifference(fewer))

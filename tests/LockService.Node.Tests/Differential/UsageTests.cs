@@ -84,7 +84,11 @@ public sealed class UsageTests
             0 => new Transaction().Delete(path),
             1 => new Transaction().SetData(path, data, -1),
             2 => new Transaction().Create(path, data, CreateMode.Persistent),
-            _ => new Transaction().Create($"{path}x", data, CreateMode.Ephemeral).SetData("/a", data, -1).Delete($"{path}x").Check(path, -1),
+            _ => new Transaction()
+                .Create($"{path}x", data, CreateMode.Ephemeral)
+                .SetData("/a", data, -1)
+                .Delete($"{path}x")
+                .Check(path, -1),
         };
         await client.CommitAsync(change);
     }

@@ -15,7 +15,10 @@ internal static class CrowdedDisk
         string others = Path.Combine(disk, "others");
         await File.WriteAllBytesAsync(others, new byte[OfOthers]);
         using var node = new ZooKeeperNode(
-            new NodeOptions { Directory = Path.Combine(disk, "node"), Port = 0 }, TimeProvider.System, NullLogger<ZooKeeperNode>.Instance);
+            new NodeOptions { Directory = Path.Combine(disk, "node"), Port = 0 },
+            TimeProvider.System,
+            NullLogger<ZooKeeperNode>.Instance
+        );
         await using ZooKeeperClient client = Connect(node);
 
         int last = await FillAsync(client, 0);
@@ -36,7 +39,8 @@ internal static class CrowdedDisk
         Assert.InRange(await FillAsync(client, 2_000), 2_000 + (OfOthers / 100_000 / 2), 2_300);
     }
 
-    private static ZooKeeperClient Connect(ZooKeeperNode node) => new(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{node.Port}") });
+    private static ZooKeeperClient Connect(ZooKeeperNode node) =>
+        new(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{node.Port}") });
 
     /// <summary>Creates nodes until that is refused.</summary>
     /// <returns>The number of the last one.</returns>

@@ -42,13 +42,19 @@ public sealed class NodeKillTests(ITestOutputHelper output) : IDisposable
             }
 
             int left = random.Next(1, MostTransactions);
-            await Task.WhenAll(writers.Select(writer => Task.Run(() => writer.Write(() =>
-            {
-                if (Interlocked.Decrement(ref left) == 0)
-                {
-                    process.Kill();
-                }
-            }))));
+            await Task.WhenAll(
+                writers.Select(writer =>
+                    Task.Run(() =>
+                        writer.Write(() =>
+                        {
+                            if (Interlocked.Decrement(ref left) == 0)
+                            {
+                                process.Kill();
+                            }
+                        })
+                    )
+                )
+            );
             highestZxid = writers.Max(writer => writer.LastZxid);
         }
     }

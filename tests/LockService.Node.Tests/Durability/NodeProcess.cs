@@ -12,12 +12,17 @@ internal sealed class NodeProcess : IDisposable
     private readonly Process _process;
 
     /// <summary>Starts it; it does not serve yet.</summary>
-    internal NodeProcess(string directory, int port) => _process = Process.Start(
-        new ProcessStartInfo("dotnet", [typeof(NodeProcess).Assembly.Location, "node", directory, port.ToString(CultureInfo.InvariantCulture)])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        })!;
+    internal NodeProcess(string directory, int port) =>
+        _process = Process.Start(
+            new ProcessStartInfo(
+                "dotnet",
+                [typeof(NodeProcess).Assembly.Location, "node", directory, port.ToString(CultureInfo.InvariantCulture)]
+            )
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
 
     /// <summary>Kills the process if it still runs.</summary>
     public void Dispose()
@@ -37,7 +42,10 @@ internal sealed class NodeProcess : IDisposable
     }
 
     internal async Task ServesAsync() =>
-        Assert.Equal("serves", await Eventually.CompletesAsync("the node serves", _process.StandardOutput.ReadLineAsync(), TimeSpan.FromMinutes(2)));
+        Assert.Equal(
+            "serves",
+            await Eventually.CompletesAsync("the node serves", _process.StandardOutput.ReadLineAsync(), TimeSpan.FromMinutes(2))
+        );
 
     /// <summary>Ends the process like a crash would.</summary>
     internal void Kill() => _process.Kill();

@@ -38,7 +38,18 @@ internal sealed class NumberedWriter(string path, int port)
         _session = session;
         if (isNew)
         {
-            Assert.Equal(ErrorCode.Ok, Ask(new Request(OpCode.Create) { Path = path, Data = "0"u8.ToArray(), Number = 0 }, out _));
+            Assert.Equal(
+                ErrorCode.Ok,
+                Ask(
+                    new Request(OpCode.Create)
+                    {
+                        Path = path,
+                        Data = "0"u8.ToArray(),
+                        Number = 0,
+                    },
+                    out _
+                )
+            );
         }
 
         Assert.Equal(ErrorCode.Ok, Ask(new Request(OpCode.GetData) { Path = path }, out JuteReader reply));
@@ -116,15 +127,21 @@ internal sealed class NumberedWriter(string path, int port)
         Assert.True(connection.TryReceive(out _) && connection.TryReceive(out _));
     }
 
-    private Request Transaction(int number) => new(OpCode.Multi)
-    {
-        Parts =
-        [
-            new Request(OpCode.SetData) { Path = path, Data = Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture)), Number = number - 1 },
-            new Request(OpCode.Create) { Path = ChildPath(number), Number = (int)CreateMode.Ephemeral },
-            .. number > Children ? (Request[])[new Request(OpCode.Delete) { Path = ChildPath(number - Children) }] : [],
-        ],
-    };
+    private Request Transaction(int number) =>
+        new(OpCode.Multi)
+        {
+            Parts =
+            [
+                new Request(OpCode.SetData)
+                {
+                    Path = path,
+                    Data = Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture)),
+                    Number = number - 1,
+                },
+                new Request(OpCode.Create) { Path = ChildPath(number), Number = (int)CreateMode.Ephemeral },
+                .. number > Children ? (Request[])[new Request(OpCode.Delete) { Path = ChildPath(number - Children) }] : [],
+            ],
+        };
 
     private string ChildPath(int number) => string.Create(CultureInfo.InvariantCulture, $"{path}/{number}");
 

@@ -11,13 +11,20 @@ namespace LockService.Node.Tests.Sessions;
 public sealed class ExpiryTests : IAsyncLifetime
 {
     private readonly ZooKeeperNode _node = new(
-        new NodeOptions { Port = 0, MinSessionTimeout = TimeSpan.FromMilliseconds(100), SweepInterval = TimeSpan.FromMilliseconds(100) },
+        new NodeOptions
+        {
+            Port = 0,
+            MinSessionTimeout = TimeSpan.FromMilliseconds(100),
+            SweepInterval = TimeSpan.FromMilliseconds(100),
+        },
         TimeProvider.System,
-        NullLogger<ZooKeeperNode>.Instance);
+        NullLogger<ZooKeeperNode>.Instance
+    );
 
     private readonly ZooKeeperClient _client;
 
-    public ExpiryTests() => _client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{_node.Port}") });
+    public ExpiryTests() =>
+        _client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse($"127.0.0.1:{_node.Port}") });
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -63,7 +70,10 @@ public sealed class ExpiryTests : IAsyncLifetime
         var ttl = TimeSpan.FromMilliseconds(200);
         // Together: on a busy machine the time could be over before there is a child.
         await _client.CommitAsync(
-            new Transaction().Create("/parent", default, CreateMode.PersistentWithTtl, ttl: ttl).Create("/parent/child", default, CreateMode.Persistent));
+            new Transaction()
+                .Create("/parent", default, CreateMode.PersistentWithTtl, ttl: ttl)
+                .Create("/parent/child", default, CreateMode.Persistent)
+        );
         await _client.CreateAsync("/empty", mode: CreateMode.PersistentWithTtl, ttl: ttl);
 
         await Eventually.TrueAsync("the empty one is gone", async () => await _client.ExistsAsync("/empty") is null);

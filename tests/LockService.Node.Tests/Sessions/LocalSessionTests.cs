@@ -9,7 +9,11 @@ namespace LockService.Node.Tests.Sessions;
 
 public sealed class LocalSessionTests : IDisposable
 {
-    private readonly NodeOptions _options = new() { Directory = Directory.CreateTempSubdirectory("lockservice-node-").FullName, Port = FreePort.Next() };
+    private readonly NodeOptions _options = new()
+    {
+        Directory = Directory.CreateTempSubdirectory("lockservice-node-").FullName,
+        Port = FreePort.Next(),
+    };
 
     public void Dispose() => Directory.Delete(_options.Directory!, recursive: true);
 

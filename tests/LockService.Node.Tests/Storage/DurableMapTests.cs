@@ -37,7 +37,8 @@ public sealed class DurableMapTests : IDisposable
     {
         Commit(
             new Batch().Put(10, "a").Put(20, "b").Put(30, "c").Put(40, "d").Put(50, new byte[Large]),
-            new Batch().Put(5, "new").Remove(10).Put(20, "later").Put(25, "new").Remove(40).Put(50, "small").Put(60, "new"));
+            new Batch().Put(5, "new").Remove(10).Put(20, "later").Put(25, "new").Remove(40).Put(50, "small").Put(60, "new")
+        );
         Assert.Equal("5=new 20=later 25=new 30=c 50=small 60=new", Read());
     }
 
@@ -48,7 +49,8 @@ public sealed class DurableMapTests : IDisposable
             new Batch().Put(10, "a").Put(20, "b").Put(30, new byte[Large]),
             new Batch().Remove(10).Remove(30),
             new Batch().Put(15, "c").Put(40, new byte[Large]),
-            new Batch().Remove(40));
+            new Batch().Remove(40)
+        );
         Assert.Equal("15=c 20=b", Read());
     }
 
@@ -98,7 +100,9 @@ public sealed class DurableMapTests : IDisposable
 
         // As a lock is released and renewed: one record goes, another keeps its size.
         map.Commit(new Batch().Remove(last).Put(last - 1, Block(1)).Entry);
-        Assert.Throws<StoreFullException>(() => map.Commit(new Batch().Put(last, Block(1)).Put(last + 1, Block(1)).Put(last + 2, Block(1)).Entry));
+        Assert.Throws<StoreFullException>(() =>
+            map.Commit(new Batch().Put(last, Block(1)).Put(last + 1, Block(1)).Put(last + 2, Block(1)).Entry)
+        );
         for (int key = 1; key <= last / 2; key++)
         {
             map.Commit(new Batch().Remove(key).Entry);

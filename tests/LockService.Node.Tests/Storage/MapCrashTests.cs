@@ -47,7 +47,11 @@ public sealed class MapCrashTests(ITestOutputHelper output) : IDisposable
     {
         using var process = new MapProcess(_directory);
         Assert.Equal(1, await process.ReadAsync());
-        Assert.Contains("in use", Assert.Throws<IOException>(() => DurableMap.Open(_directory, long.MaxValue)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "in use",
+            Assert.Throws<IOException>(() => DurableMap.Open(_directory, long.MaxValue)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

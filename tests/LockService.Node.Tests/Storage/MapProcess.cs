@@ -11,8 +11,10 @@ internal sealed class MapProcess : IDisposable
 {
     private readonly Process _process;
 
-    internal MapProcess(string directory) => _process = Process.Start(
-        new ProcessStartInfo("dotnet", [typeof(MapProcess).Assembly.Location, "map", directory]) { RedirectStandardOutput = true })!;
+    internal MapProcess(string directory) =>
+        _process = Process.Start(
+            new ProcessStartInfo("dotnet", [typeof(MapProcess).Assembly.Location, "map", directory]) { RedirectStandardOutput = true }
+        )!;
 
     /// <summary>What the process runs.</summary>
     internal static void Run(string directory)

@@ -11,7 +11,12 @@ namespace LockService.Node.Tests.Storage;
 public sealed class PrivateFileTests : IDisposable
 {
     private const UnixFileMode Others =
-        UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
+        UnixFileMode.GroupRead
+        | UnixFileMode.GroupWrite
+        | UnixFileMode.GroupExecute
+        | UnixFileMode.OtherRead
+        | UnixFileMode.OtherWrite
+        | UnixFileMode.OtherExecute;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-private-").FullName;
     private readonly RecordingLogger<ZooKeeperNode> _log = new();
@@ -49,7 +54,9 @@ public sealed class PrivateFileTests : IDisposable
 
         using ZooKeeperNode node = Start(_directory);
 
-        Assert.Contains(_log.Lines, line => line.Level == LogLevel.Warning && line.Text.Contains($"chmod -R go= {_directory}", StringComparison.Ordinal));
+        Assert.Contains(_log.Lines, line =>
+            line.Level == LogLevel.Warning && line.Text.Contains($"chmod -R go= {_directory}", StringComparison.Ordinal)
+        );
     }
 
     private static void IsPrivate(string path) => Assert.True((File.GetUnixFileMode(path) & Others) == 0, path);

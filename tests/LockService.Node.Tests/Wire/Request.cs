@@ -42,18 +42,20 @@ internal sealed record Request(OpCode Op)
     /// Whether nothing else may be on the way. Apache ZooKeeper answers some requests before others that came earlier, ends the connection after
     /// some, and judges what follows a changed access control list by the old one until the change is carried out.
     /// </summary>
-    internal bool IsAlone => Op is OpCode.Error or OpCode.CloseSession or OpCode.Auth or OpCode.Sasl or OpCode.SetAcl or OpCode.Check || (int)Op > 107;
+    internal bool IsAlone =>
+        Op is OpCode.Error or OpCode.CloseSession or OpCode.Auth or OpCode.Sasl or OpCode.SetAcl or OpCode.Check || (int)Op > 107;
 
     /// <summary>Whether the server closes the connection after its answer.</summary>
     internal bool IsLast => Op is OpCode.CloseSession or OpCode.Check || (int)Op > 107;
 
     /// <summary>The same request, with another node for the root.</summary>
-    internal Request Below(string root) => this with
-    {
-        Path = Below(root, Path),
-        Parts = [.. Parts.Select(part => part.Below(root))],
-        Watches = [.. Watches.Select(paths => paths.Select(path => Below(root, path)!).ToArray())],
-    };
+    internal Request Below(string root) =>
+        this with
+        {
+            Path = Below(root, Path),
+            Parts = [.. Parts.Select(part => part.Below(root))],
+            Watches = [.. Watches.Select(paths => paths.Select(path => Below(root, path)!).ToArray())],
+        };
 
     /// <param name="writer">Gets the whole frame.</param>
     /// <param name="xid">The number of the request.</param>
@@ -81,7 +83,11 @@ internal sealed record Request(OpCode Op)
     {
         var text = new StringBuilder($"client {Client}: {Op} {Path}");
         text.Append(Data is null ? "" : $" data={Convert.ToHexString(Data.AsSpan(0, Math.Min(Data.Length, 20)))}")
-            .Append(ReferenceEquals(Acl, ZooKeeper.Acl.Open) ? "" : $" acl=[{string.Join(", ", Acl.Select(entry => $"{(int)entry.Permissions} {entry.Scheme}:{entry.Id}"))}]")
+            .Append(
+                ReferenceEquals(Acl, ZooKeeper.Acl.Open)
+                    ? ""
+                    : $" acl=[{string.Join(", ", Acl.Select(entry => $"{(int)entry.Permissions} {entry.Scheme}:{entry.Id}"))}]"
+            )
             .Append(Number == -1 ? "" : $" number={Number}")
             .Append(Long == 0 ? "" : $" long={Long}")
             .Append(Watch ? " watch" : "")
@@ -96,7 +102,10 @@ internal sealed record Request(OpCode Op)
         return text.ToString();
     }
 
-    private static string? Below(string root, string? path) => path is "/" ? root : path is ['/', ..] ? root + path : path;
+    private static string? Below(string root, string? path) =>
+        path is "/" ? root
+        : path is ['/', ..] ? root + path
+        : path;
 
     private void WriteBody(JuteWriter writer, long sinceZxid)
     {

@@ -13,7 +13,12 @@ internal sealed class WireConnection : IDisposable
     /// <summary>Far more than any answer takes on a loaded machine.</summary>
     private const int TimeoutMs = 120_000;
 
-    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = TimeoutMs, SendTimeout = TimeoutMs };
+    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp)
+    {
+        NoDelay = true,
+        ReceiveTimeout = TimeoutMs,
+        SendTimeout = TimeoutMs,
+    };
     private byte[] _received = new byte[64 * 1024];
     private int _start;
     private int _end;
@@ -71,9 +76,7 @@ internal sealed class WireConnection : IDisposable
     /// <summary>Everything until the server closes the connection, whether it has frames or not.</summary>
     internal string ReceiveText()
     {
-        while (TryFill(_end - _start + 1))
-        {
-        }
+        while (TryFill(_end - _start + 1)) { }
 
         return Encoding.ASCII.GetString(_received.AsSpan(_start, _end - _start));
     }
@@ -104,7 +107,9 @@ internal sealed class WireConnection : IDisposable
         using var writer = new JuteWriter();
         request.WriteTo(writer, 1);
         Send(writer.Written);
-        return TryReceive(out ReadOnlySpan<byte> frame) ? (ErrorCode)BinaryPrimitives.ReadInt32BigEndian(frame[12..]) : ErrorCode.SessionExpired;
+        return TryReceive(out ReadOnlySpan<byte> frame)
+            ? (ErrorCode)BinaryPrimitives.ReadInt32BigEndian(frame[12..])
+            : ErrorCode.SessionExpired;
     }
 
     /// <summary>Has so many bytes in the buffer, unless the connection ends before.</summary>

@@ -113,27 +113,46 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
     }
 
     [Fact]
-    public Task If_nobody_can_tell_whether_all_had_come_that_is_said_and_the_participant_leaves_later() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Barriers away = site.Start(network: network).Barriers;
-        Barriers two = site.Start().Barriers;
-        Task<ArriveResult> a = away.ArriveAsync("start", new ArriveOptions { Participant = "a", Parties = 2, Wait = TimeSpan.FromSeconds(5) }, default);
-        await Eventually.TrueAsync("a is there", async () => (await two.GetAsync("start", default)).Participants.Count == 1);
-        network.Refuse(TimeSpan.FromSeconds(10));
-        network.Cut();
+    public Task If_nobody_can_tell_whether_all_had_come_that_is_said_and_the_participant_leaves_later() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Barriers away = site.Start(network: network).Barriers;
+            Barriers two = site.Start().Barriers;
+            Task<ArriveResult> a = away.ArriveAsync(
+                "start",
+                new ArriveOptions
+                {
+                    Participant = "a",
+                    Parties = 2,
+                    Wait = TimeSpan.FromSeconds(5),
+                },
+                default
+            );
+            await Eventually.TrueAsync("a is there", async () => (await two.GetAsync("start", default)).Participants.Count == 1);
+            network.Refuse(TimeSpan.FromSeconds(10));
+            network.Cut();
 
-        await Assert.ThrowsAsync<EffectUnknownException>(() => a);
+            await Assert.ThrowsAsync<EffectUnknownException>(() => a);
 
-        await Eventually.TrueAsync("it has left", async () => (await two.GetAsync("start", default)).Participants.Count == 0);
-    });
+            await Eventually.TrueAsync("it has left", async () => (await two.GetAsync("start", default)).Participants.Count == 0);
+        });
 
     [Fact]
     public async Task Who_hangs_up_is_gone_at_once()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         using var hangUp = new CancellationTokenSource();
-        Task<ArriveResult> a = instance.Barriers.ArriveAsync("start", new ArriveOptions { Participant = "a", Parties = 2, Wait = TimeSpan.FromMinutes(10) }, hangUp.Token);
+        Task<ArriveResult> a = instance.Barriers.ArriveAsync(
+            "start",
+            new ArriveOptions
+            {
+                Participant = "a",
+                Parties = 2,
+                Wait = TimeSpan.FromMinutes(10),
+            },
+            hangUp.Token
+        );
         await ThereAsync(instance, "a");
 
         await hangUp.CancelAsync();
@@ -142,13 +161,23 @@ public sealed class BarrierFaultTests(ZooKeeperFixture zookeeper) : IClassFixtur
         await ThereAsync(instance);
     }
 
-    private static Task<ArriveResult> ArriveAsync(TestInstance instance, string participant, TimeSpan? wait = null, int parties = 2) => instance.Barriers.ArriveAsync(
-        "start", new ArriveOptions { Participant = participant, Parties = parties, Wait = wait ?? TimeSpan.FromMinutes(5) }, default);
+    private static Task<ArriveResult> ArriveAsync(TestInstance instance, string participant, TimeSpan? wait = null, int parties = 2) =>
+        instance.Barriers.ArriveAsync(
+            "start",
+            new ArriveOptions
+            {
+                Participant = participant,
+                Parties = parties,
+                Wait = wait ?? TimeSpan.FromMinutes(5),
+            },
+            default
+        );
 
     private static async Task<BarrierGeneration> ThroughAsync(Task<ArriveResult> arrival) =>
         Assert.IsType<ArriveResult.Through>(await Eventually.CompletesAsync("the arrival is answered", arrival)).Generation;
 
-    private static Task ThereAsync(TestInstance instance, params string[] participants) => Eventually.TrueAsync(
-        $"{string.Join(',', participants)} are there",
-        async () => (await instance.Barriers.GetAsync("start", default)).Participants.Select(one => one.Participant).SequenceEqual(participants));
+    private static Task ThereAsync(TestInstance instance, params string[] participants) =>
+        Eventually.TrueAsync($"{string.Join(',', participants)} are there", async () =>
+            (await instance.Barriers.GetAsync("start", default)).Participants.Select(one => one.Participant).SequenceEqual(participants)
+        );
 }

@@ -32,7 +32,10 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         BarrierGeneration first = await ThroughAsync(ArriveAsync(_two, "c", 3, """{"x":"é"}"""));
 
         Assert.Equal((3, "start"), (first.Parties, first.Name));
-        Assert.Equal([("a", "1"), ("b", "null"), ("c", """{"x":"é"}""")], first.Participants.Select(one => (one.Participant, Encoding.UTF8.GetString(one.Data.Span))));
+        Assert.Equal(
+            [("a", "1"), ("b", "null"), ("c", """{"x":"é"}""")],
+            first.Participants.Select(one => (one.Participant, Encoding.UTF8.GetString(one.Data.Span)))
+        );
         foreach (BarrierGeneration same in new[] { await ThroughAsync(a), await ThroughAsync(b) })
         {
             Assert.Equal((first.Generation, "a,b,c"), (same.Generation, Names(same)));
@@ -53,11 +56,15 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Task<ArriveResult> leaves = ArriveAsync(_one, "a", 2, cancellation: hangUp.Token);
         await ThereAsync(_two, "a");
         Task<ArriveResult> stays = ArriveAsync(_two, "a", 2, "2");
-        await Eventually.TrueAsync("both are written down", async () => (await _one.TextAsync("/lockservice/barriers/start"))!.Split("\"id\"").Length == 3);
+        await Eventually.TrueAsync("both are written down", async () =>
+            (await _one.TextAsync("/lockservice/barriers/start"))!.Split("\"id\"").Length == 3
+        );
 
         await hangUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaves);
-        await Eventually.TrueAsync("one has left", async () => (await _one.TextAsync("/lockservice/barriers/start"))!.Split("\"id\"").Length == 2);
+        await Eventually.TrueAsync("one has left", async () =>
+            (await _one.TextAsync("/lockservice/barriers/start"))!.Split("\"id\"").Length == 2
+        );
         await ThereAsync(_one, "a");
 
         Assert.Equal("a,b", Names(await ThroughAsync(ArriveAsync(_one, "b", 2))));
@@ -107,7 +114,18 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         foreach ((string participant, string key) in new[] { ("a", "ka"), ("b", "kb") })
         {
             KeyedRequest repetition = IdempotentRequestsTests.Request(key, participant);
-            var again = await ThroughAsync(_two.Barriers.ArriveAsync("start", new ArriveOptions { Participant = participant, Parties = 2, Key = repetition }, default));
+            var again = await ThroughAsync(
+                _two.Barriers.ArriveAsync(
+                    "start",
+                    new ArriveOptions
+                    {
+                        Participant = participant,
+                        Parties = 2,
+                        Key = repetition,
+                    },
+                    default
+                )
+            );
             Assert.True(repetition.Replayed);
             Assert.Equal((first.Generation, "a,b"), (again.Generation, Names(again)));
         }
@@ -212,7 +230,8 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         told = [.. told, .. await ReadAsync(events, 1)];
         Assert.Equal(
             ["Arrived a", "Arrived b", "Opened ", "Arrived c", "Opened ", "Arrived d", "Left d"],
-            told.Select(one => $"{one.Type} {one.Participant}"));
+            told.Select(one => $"{one.Type} {one.Participant}")
+        );
         Assert.Equal([first.Generation, second.Generation], told.Select(one => one.Generation?.Generation).OfType<long>());
         Assert.Equal("a,b", Names(told[2].Generation!));
         await ThroughAsync(a);
@@ -226,14 +245,26 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
 
         ArriveResult[] results = await Eventually.CompletesAsync(
             "all are there",
-            Task.WhenAll(Enumerable.Range(0, Barriers.MaxParties).Select(number => (number % 2 == 0 ? _one : _two).Barriers.ArriveAsync(
-                barrier,
-                new ArriveOptions
-                {
-                    Participant = $"{number:d4}".PadLeft(200, 'p'), Parties = Barriers.MaxParties, Data = data, Wait = TimeSpan.FromMinutes(5), Key = IdempotentRequestsTests.Request($"{number}"),
-                },
-                default))),
-            TimeSpan.FromMinutes(4));
+            Task.WhenAll(
+                Enumerable
+                    .Range(0, Barriers.MaxParties)
+                    .Select(number =>
+                        (number % 2 == 0 ? _one : _two).Barriers.ArriveAsync(
+                            barrier,
+                            new ArriveOptions
+                            {
+                                Participant = $"{number:d4}".PadLeft(200, 'p'),
+                                Parties = Barriers.MaxParties,
+                                Data = data,
+                                Wait = TimeSpan.FromMinutes(5),
+                                Key = IdempotentRequestsTests.Request($"{number}"),
+                            },
+                            default
+                        )
+                    )
+            ),
+            TimeSpan.FromMinutes(4)
+        );
 
         BarrierGeneration[] generations = [.. results.Select(result => Assert.IsType<ArriveResult.Through>(result).Generation)];
         Assert.Single(generations.Select(one => one.Generation).Distinct());
@@ -264,7 +295,9 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         string data = "null",
         TimeSpan? wait = null,
         string? key = null,
-        CancellationToken cancellation = default) => instance.Barriers.ArriveAsync(
+        CancellationToken cancellation = default
+    ) =>
+        instance.Barriers.ArriveAsync(
             "start",
             new ArriveOptions
             {
@@ -274,9 +307,11 @@ public sealed class BarrierTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
                 Wait = wait ?? TimeSpan.FromMinutes(5),
                 Key = key is null ? null : IdempotentRequestsTests.Request(key, participant),
             },
-            cancellation);
+            cancellation
+        );
 
-    private static Task ThereAsync(TestInstance instance, params string[] participants) => Eventually.TrueAsync(
-        $"{string.Join(',', participants)} are there",
-        async () => (await instance.Barriers.GetAsync("start", default)).Participants.Select(one => one.Participant).SequenceEqual(participants));
+    private static Task ThereAsync(TestInstance instance, params string[] participants) =>
+        Eventually.TrueAsync($"{string.Join(',', participants)} are there", async () =>
+            (await instance.Barriers.GetAsync("start", default)).Participants.Select(one => one.Participant).SequenceEqual(participants)
+        );
 }

@@ -23,69 +23,95 @@ public sealed class EveryBarrierUnitTests(ZooKeeperFixture zookeeper) : IClassFi
 
     [Theory]
     [MemberData(nameof(All))]
-    public Task It_happens_once(Change change) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") }, default);
-        using var hangUp = new CancellationTokenSource();
-        Task<ArriveResult>? before = null;
-        if (change is not (Change.FirstArrival or Change.KeyedFirstArrival))
-        {
-            before = ArriveAsync(change == Change.Departure ? instance : elsewhere, "a", keyed: false, hangUp.Token);
-            await ThereAsync(elsewhere, "a");
-        }
+    public Task It_happens_once(Change change) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
+                await instance.Counters.IncrementAsync(
+                    "other",
+                    new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") },
+                    default
+                );
+                using var hangUp = new CancellationTokenSource();
+                Task<ArriveResult>? before = null;
+                if (change is not (Change.FirstArrival or Change.KeyedFirstArrival))
+                {
+                    before = ArriveAsync(change == Change.Departure ? instance : elsewhere, "a", keyed: false, hangUp.Token);
+                    await ThereAsync(elsewhere, "a");
+                }
 
-        Func<Task?, Task> lose = Losses.Arrange(instance, loss);
-        switch (change)
-        {
-            case Change.Departure:
-                await hangUp.CancelAsync();
+                Func<Task?, Task> lose = Losses.Arrange(instance, loss);
+                switch (change)
+                {
+                    case Change.Departure:
+                        await hangUp.CancelAsync();
+                        await lose(null);
+                        await ThereAsync(elsewhere);
+                        return;
+                    case Change.Break or Change.KeyedBreak:
+                        Task breaking = instance.Barriers.BreakAsync(
+                            "start",
+                            change == Change.KeyedBreak ? IdempotentRequestsTests.Request("k") : null
+                        );
+                        await lose(null);
+                        await Eventually.CompletesAsync("it is broken", breaking);
+                        Assert.IsType<ArriveResult.Incomplete>(await Eventually.CompletesAsync("the participant is sent away", before!));
+                        return;
+                    case Change.Opening or Change.KeyedOpening:
+                        Task opening = instance.Barriers.OpenAsync(
+                            "start",
+                            change == Change.KeyedOpening ? IdempotentRequestsTests.Request("k") : null
+                        );
+                        await lose(null);
+                        await Eventually.CompletesAsync("it is open", opening);
+                        Assert.Equal("a", Assert.Single((await ThroughAsync(before!)).Participants).Participant);
+                        return;
+                }
+
+                bool isKeyed = change is Change.KeyedFirstArrival or Change.KeyedLastArrival;
+                Task<ArriveResult> arriving = ArriveAsync(instance, "b", isKeyed);
                 await lose(null);
-                await ThereAsync(elsewhere);
-                return;
-            case Change.Break or Change.KeyedBreak:
-                Task breaking = instance.Barriers.BreakAsync("start", change == Change.KeyedBreak ? IdempotentRequestsTests.Request("k") : null);
-                await lose(null);
-                await Eventually.CompletesAsync("it is broken", breaking);
-                Assert.IsType<ArriveResult.Incomplete>(await Eventually.CompletesAsync("the participant is sent away", before!));
-                return;
-            case Change.Opening or Change.KeyedOpening:
-                Task opening = instance.Barriers.OpenAsync("start", change == Change.KeyedOpening ? IdempotentRequestsTests.Request("k") : null);
-                await lose(null);
-                await Eventually.CompletesAsync("it is open", opening);
-                Assert.Equal("a", Assert.Single((await ThroughAsync(before!)).Participants).Participant);
-                return;
-        }
+                if (before is null)
+                {
+                    await ThereAsync(elsewhere, "b");
+                    before = ArriveAsync(elsewhere, "a", keyed: false);
+                }
 
-        bool isKeyed = change is Change.KeyedFirstArrival or Change.KeyedLastArrival;
-        Task<ArriveResult> arriving = ArriveAsync(instance, "b", isKeyed);
-        await lose(null);
-        if (before is null)
-        {
-            await ThereAsync(elsewhere, "b");
-            before = ArriveAsync(elsewhere, "a", keyed: false);
-        }
+                BarrierGeneration[] told = [await ThroughAsync(arriving), await ThroughAsync(before)];
+                Assert.Equal(told[0].Generation, told[1].Generation);
+                Assert.Equal(["a", "b"], told[0].Participants.Select(one => one.Participant).Order());
+                if (isKeyed)
+                {
+                    Assert.Equal(told[0].Generation, (await ThroughAsync(ArriveAsync(elsewhere, "b", keyed: true))).Generation);
+                }
+            }
+        );
 
-        BarrierGeneration[] told = [await ThroughAsync(arriving), await ThroughAsync(before)];
-        Assert.Equal(told[0].Generation, told[1].Generation);
-        Assert.Equal(["a", "b"], told[0].Participants.Select(one => one.Participant).Order());
-        if (isKeyed)
-        {
-            Assert.Equal(told[0].Generation, (await ThroughAsync(ArriveAsync(elsewhere, "b", keyed: true))).Generation);
-        }
-    });
-
-    private static Task<ArriveResult> ArriveAsync(TestInstance instance, string participant, bool keyed, CancellationToken cancellation = default) =>
+    private static Task<ArriveResult> ArriveAsync(
+        TestInstance instance,
+        string participant,
+        bool keyed,
+        CancellationToken cancellation = default
+    ) =>
         instance.Barriers.ArriveAsync(
             "start",
-            new ArriveOptions { Participant = participant, Parties = 2, Wait = TimeSpan.FromMinutes(5), Key = keyed ? IdempotentRequestsTests.Request("k", participant) : null },
-            cancellation);
+            new ArriveOptions
+            {
+                Participant = participant,
+                Parties = 2,
+                Wait = TimeSpan.FromMinutes(5),
+                Key = keyed ? IdempotentRequestsTests.Request("k", participant) : null,
+            },
+            cancellation
+        );
 
     private static async Task<BarrierGeneration> ThroughAsync(Task<ArriveResult> arrival) =>
         Assert.IsType<ArriveResult.Through>(await Eventually.CompletesAsync("the arrival is answered", arrival)).Generation;
 
-    private static Task ThereAsync(TestInstance instance, params string[] participants) => Eventually.TrueAsync(
-        $"{string.Join(',', participants)} are there",
-        async () => (await instance.Barriers.GetAsync("start", default)).Participants.Select(one => one.Participant).SequenceEqual(participants));
+    private static Task ThereAsync(TestInstance instance, params string[] participants) =>
+        Eventually.TrueAsync($"{string.Join(',', participants)} are there", async () =>
+            (await instance.Barriers.GetAsync("start", default)).Participants.Select(one => one.Participant).SequenceEqual(participants)
+        );
 }

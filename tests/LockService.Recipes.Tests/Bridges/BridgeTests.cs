@@ -14,61 +14,79 @@ public sealed class BridgeTests
     private static readonly AcquireOptions s_wait = s_try with { Wait = TimeSpan.FromMinutes(1) };
 
     [Fact]
-    public Task Who_waited_for_a_native_holder_has_its_whole_lease_and_is_told_how_long_it_waited() => Scenario.PlayAsync(async site =>
-    {
-        Locks locks = site.Start(Bridged).Locks;
-        string holder = await EnterAsync(site, "report");
-        Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait with { Ttl = TimeSpan.FromSeconds(20) }, default);
-        await site.PassAsync(TimeSpan.FromSeconds(45));
-        Assert.False(waiting.IsCompleted);
+    public Task Who_waited_for_a_native_holder_has_its_whole_lease_and_is_told_how_long_it_waited() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Locks locks = site.Start(Bridged).Locks;
+            string holder = await EnterAsync(site, "report");
+            Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait with { Ttl = TimeSpan.FromSeconds(20) }, default);
+            await site.PassAsync(TimeSpan.FromSeconds(45));
+            Assert.False(waiting.IsCompleted);
 
-        await site.Observer.DeleteAsync(holder);
+            await site.Observer.DeleteAsync(holder);
 
-        LockGrant grant = await Instances.GrantedAsync(waiting);
-        Assert.Equal(TimeSpan.FromSeconds(20), grant.Ttl);
-        Assert.InRange(grant.Waited, TimeSpan.FromSeconds(45), TimeSpan.FromSeconds(46));
-        Assert.InRange((await locks.GetLeaseAsync(grant.LeaseId, default))!.Holder.Remaining!.Value, TimeSpan.FromSeconds(19), TimeSpan.FromSeconds(20));
-    });
+            LockGrant grant = await Instances.GrantedAsync(waiting);
+            Assert.Equal(TimeSpan.FromSeconds(20), grant.Ttl);
+            Assert.InRange(grant.Waited, TimeSpan.FromSeconds(45), TimeSpan.FromSeconds(46));
+            Assert.InRange(
+                (await locks.GetLeaseAsync(grant.LeaseId, default))!.Holder.Remaining!.Value,
+                TimeSpan.FromSeconds(19),
+                TimeSpan.FromSeconds(20)
+            );
+        });
 
     [Theory]
     [InlineData("2147483647")]
     [InlineData("-2147483648")]
-    public Task A2_nothing_is_granted_beside_a_native_client_once_sequence_numbers_run_out(string number) => Scenario.PlayAsync(async site =>
-    {
-        Locks locks = site.Start(Bridged).Locks;
-        string first = await EnterAsync(site, "report");
-        string holder = first[..^10] + number;
-        await site.Observer.CreateAsync(holder);
-        await site.Observer.DeleteAsync(first);
+    public Task A2_nothing_is_granted_beside_a_native_client_once_sequence_numbers_run_out(string number) =>
+        Scenario.PlayAsync(async site =>
+        {
+            Locks locks = site.Start(Bridged).Locks;
+            string first = await EnterAsync(site, "report");
+            string holder = first[..^10] + number;
+            await site.Observer.CreateAsync(holder);
+            await site.Observer.DeleteAsync(first);
 
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => locks.AcquireAsync("report", s_try, default));
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => locks.AcquireAsync("report", s_try, default));
 
-        await Eventually.TrueAsync("only the native client is left", async () => (await ContendersAsync(site, "report")).SequenceEqual([holder]));
-    });
+            await Eventually.TrueAsync("only the native client is left", async () =>
+                (await ContendersAsync(site, "report")).SequenceEqual([holder])
+            );
+        });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Who_gives_up_hears_of_the_native_holder_and_blocks_nobody(bool hasLeft) => Scenario.PlayAsync(async site =>
-    {
-        Locks locks = site.Start(Bridged).Locks;
-        string holder = await EnterAsync(site, "report");
-        using var leaving = new CancellationTokenSource(hasLeft ? TimeSpan.FromSeconds(5) : Timeout.InfiniteTimeSpan, site.Clock);
-        Task<AcquireResult> waiting = locks.AcquireAsync("report", s_wait with { Wait = TimeSpan.FromSeconds(hasLeft ? 60 : 5) }, leaving.Token);
-
-        if (hasLeft)
+    public Task Who_gives_up_hears_of_the_native_holder_and_blocks_nobody(bool hasLeft) =>
+        Scenario.PlayAsync(async site =>
         {
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        }
-        else
-        {
-            LockHolder told = Assert.Single(Assert.Single(Assert.IsType<AcquireResult.Held>(await waiting).States).Holders);
-            Assert.Equal(("native", 0, null), (told.Owner, told.FencingToken, told.Remaining));
-        }
+            Locks locks = site.Start(Bridged).Locks;
+            string holder = await EnterAsync(site, "report");
+            using var leaving = new CancellationTokenSource(hasLeft ? TimeSpan.FromSeconds(5) : Timeout.InfiniteTimeSpan, site.Clock);
+            Task<AcquireResult> waiting = locks.AcquireAsync(
+                "report",
+                s_wait with
+                {
+                    Wait = TimeSpan.FromSeconds(hasLeft ? 60 : 5),
+                },
+                leaving.Token
+            );
 
-        await Eventually.TrueAsync("only the native client is left", async () => (await ContendersAsync(site, "report")).SequenceEqual([holder]));
-        Assert.Null(await site.Observer.ExistsAsync("/lockservice/locks/report"));
-    });
+            if (hasLeft)
+            {
+                await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+            }
+            else
+            {
+                LockHolder told = Assert.Single(Assert.Single(Assert.IsType<AcquireResult.Held>(await waiting).States).Holders);
+                Assert.Equal(("native", 0, null), (told.Owner, told.FencingToken, told.Remaining));
+            }
+
+            await Eventually.TrueAsync("only the native client is left", async () =>
+                (await ContendersAsync(site, "report")).SequenceEqual([holder])
+            );
+            Assert.Null(await site.Observer.ExistsAsync("/lockservice/locks/report"));
+        });
 
     [Theory]
     [InlineData("release")]
@@ -76,154 +94,188 @@ public sealed class BridgeTests
     [InlineData("transaction")]
     [InlineData("force-release")]
     [InlineData("expiry")]
-    public Task However_a_lease_ends_native_clients_have_their_turn(string end) => Scenario.PlayAsync(async site =>
-    {
-        // Whoever ends it need not know of native clients.
-        Coordination other = site.Start();
-        LockGrant grant = await Instances.GrantedAsync(site.Start(Bridged).Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default));
-        string native = await EnterAsync(site, "report");
-        Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
-
-        await (end switch
+    public Task However_a_lease_ends_native_clients_have_their_turn(string end) =>
+        Scenario.PlayAsync(async site =>
         {
-            "release" => other.Locks.ReleaseAsync("report", grant.LeaseId, null),
-            "release of many" => other.Leases.ReleaseAsync([grant.LeaseId], null),
-            "transaction" => other.Transactions.RunAsync([], [new TransactionOperation.Release(grant.LeaseId)], [], null, default),
-            "force-release" => other.Locks.ForceReleaseAsync("report", new ForceReleaseOptions { Caller = "admin" }),
-            _ => Task.CompletedTask,
+            // Whoever ends it need not know of native clients.
+            Coordination other = site.Start();
+            LockGrant grant = await Instances.GrantedAsync(
+                site.Start(Bridged).Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default)
+            );
+            string native = await EnterAsync(site, "report");
+            Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
+
+            await (
+                end switch
+                {
+                    "release" => other.Locks.ReleaseAsync("report", grant.LeaseId, null),
+                    "release of many" => other.Leases.ReleaseAsync([grant.LeaseId], null),
+                    "transaction" => other.Transactions.RunAsync([], [new TransactionOperation.Release(grant.LeaseId)], [], null, default),
+                    "force-release" => other.Locks.ForceReleaseAsync("report", new ForceReleaseOptions { Caller = "admin" }),
+                    _ => Task.CompletedTask,
+                }
+            );
+
+            await Eventually.TrueAsync("the lease has ended", async () => (await ContendersAsync(site, "report")).SequenceEqual([native]));
+            Assert.Null(await site.Observer.ExistsAsync("/lockservice/locks/report"));
         });
 
-        await Eventually.TrueAsync("the lease has ended", async () => (await ContendersAsync(site, "report")).SequenceEqual([native]));
-        Assert.Null(await site.Observer.ExistsAsync("/lockservice/locks/report"));
-    });
-
     [Fact]
-    public Task Native_clients_wait_until_a_lock_delay_is_over() => Scenario.PlayAsync(async site =>
-    {
-        Locks locks = site.Start(Bridged).Locks;
-        await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) }, default));
-        string native = await EnterAsync(site, "report");
-        await site.Observer.IsClosedAsync("report");
-
-        LockState state = await locks.GetAsync("report", default);
-        Assert.Equal((0, 1), (state.Holders.Count, state.QueueLength));
-        await site.PassAsync(TimeSpan.FromSeconds(55));
-        Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
-
-        await site.PassAsync(TimeSpan.FromSeconds(10));
-        Assert.Equal([native], await ContendersAsync(site, "report"));
-    });
-
-    [Fact]
-    public Task What_a_dead_instance_waited_for_blocks_native_clients_for_two_session_timeouts_at_most() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        site.Start(Bridged);
-        Locks dying = site.Start(Bridged, network).Locks;
-        string holder = await EnterAsync(site, "report");
-        Task<AcquireResult> waiting = dying.AcquireAsync("report", s_wait with { Ttl = TimeSpan.FromHours(1) }, default);
-        await site.PassAsync(TimeSpan.FromSeconds(30));
-        Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
-
-        network.Refuse(TimeSpan.FromHours(1));
-        network.Cut();
-        await site.PassAsync(TimeSpan.FromSeconds(25));
-
-        Assert.Equal([holder], await ContendersAsync(site, "report"));
-        await Assert.ThrowsAnyAsync<CoordinationException>(() => waiting);
-    });
-
-    [Fact]
-    public Task A_request_under_a_key_counts_when_native_clients_have_made_way() => Scenario.PlayAsync(async site =>
-    {
-        Locks one = site.Start(Bridged).Locks;
-        Locks two = site.Start(Bridged).Locks;
-        string holder = await EnterAsync(site, "report");
-        Assert.IsType<AcquireResult.Held>(await one.AcquireAsync("report", s_try with { Key = IdempotentRequestsTests.Request("k") }, default));
-        await site.Observer.DeleteAsync(holder);
-
-        LockGrant grant = await Instances.GrantedAsync(one.AcquireAsync("report", s_try with { Key = IdempotentRequestsTests.Request("k") }, default));
-        KeyedRequest again = IdempotentRequestsTests.Request("k");
-        LockGrant same = await Instances.GrantedAsync(two.AcquireAsync("report", s_try with { Key = again }, default));
-
-        Assert.True(again.Replayed);
-        Assert.Equal(grant.LeaseId, same.LeaseId);
-    });
-
-    [Fact]
-    public Task Readers_wait_for_native_writers_only() => Scenario.PlayAsync(async site =>
-    {
-        Locks locks = site.Start(Bridged).Locks;
-        string reader = await EnterAsync(site, "report", "__rlock__");
-
-        LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
-        string writer = await EnterAsync(site, "report");
-        Assert.IsType<AcquireResult.Held>(await locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
-
-        LockState state = await locks.GetAsync("report", default);
-        Assert.Equal(["native", "me"], state.Holders.Select(one => one.Owner));
-        Assert.Equal(LockMode.Exclusive, Assert.Single(state.Waiters).Mode);
-        await locks.ReleaseAsync("report", first.LeaseId);
-        Assert.Equal([reader, writer], await ContendersAsync(site, "report"));
-    });
-
-    [Fact]
-    public Task A_lease_on_several_locks_waits_for_the_native_holders_of_each() => Scenario.PlayAsync(async site =>
-    {
-        Coordination instance = site.Start(Bridged);
-        string[] holders = [await EnterAsync(site, "report-a"), await EnterAsync(site, "report-c")];
-        Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(
-            [new LockMember("other", LockMode.Exclusive), new LockMember("report-a", LockMode.Exclusive), new LockMember("report-c", LockMode.Shared)], s_wait, default);
-
-        foreach (string holder in holders)
+    public Task Native_clients_wait_until_a_lock_delay_is_over() =>
+        Scenario.PlayAsync(async site =>
         {
-            await site.PassAsync(TimeSpan.FromSeconds(5));
-            Assert.False(waiting.IsCompleted);
-            await site.Observer.DeleteAsync(holder);
-        }
+            Locks locks = site.Start(Bridged).Locks;
+            await Instances.GrantedAsync(
+                locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromMinutes(1) }, default)
+            );
+            string native = await EnterAsync(site, "report");
+            await site.Observer.IsClosedAsync("report");
 
-        LockGrant grant = await Instances.GrantedAsync(waiting);
-        Assert.Single(await ContendersAsync(site, "report-c"));
-        Assert.True(await instance.MultiLocks.ReleaseAsync(grant.LeaseId, null));
-        Assert.Empty(await ContendersAsync(site, "report-a"));
-        Assert.Empty(await ContendersAsync(site, "report-c"));
-    });
+            LockState state = await locks.GetAsync("report", default);
+            Assert.Equal((0, 1), (state.Holders.Count, state.QueueLength));
+            await site.PassAsync(TimeSpan.FromSeconds(55));
+            Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
+
+            await site.PassAsync(TimeSpan.FromSeconds(10));
+            Assert.Equal([native], await ContendersAsync(site, "report"));
+        });
 
     [Fact]
-    public Task A_lock_of_another_name_has_nothing_to_do_with_native_clients() => Scenario.PlayAsync(async site =>
-    {
-        Locks locks = site.Start(Bridged).Locks;
-        await EnterAsync(site, "other");
+    public Task What_a_dead_instance_waited_for_blocks_native_clients_for_two_session_timeouts_at_most() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            site.Start(Bridged);
+            Locks dying = site.Start(Bridged, network).Locks;
+            string holder = await EnterAsync(site, "report");
+            Task<AcquireResult> waiting = dying.AcquireAsync("report", s_wait with { Ttl = TimeSpan.FromHours(1) }, default);
+            await site.PassAsync(TimeSpan.FromSeconds(30));
+            Assert.Equal(2, (await ContendersAsync(site, "report")).Count);
 
-        await Instances.GrantedAsync(locks.AcquireAsync("other", s_try, default));
+            network.Refuse(TimeSpan.FromHours(1));
+            network.Cut();
+            await site.PassAsync(TimeSpan.FromSeconds(25));
 
-        Assert.Empty((await locks.GetAsync("other", default)).Waiters);
-    });
+            Assert.Equal([holder], await ContendersAsync(site, "report"));
+            await Assert.ThrowsAnyAsync<CoordinationException>(() => waiting);
+        });
+
+    [Fact]
+    public Task A_request_under_a_key_counts_when_native_clients_have_made_way() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Locks one = site.Start(Bridged).Locks;
+            Locks two = site.Start(Bridged).Locks;
+            string holder = await EnterAsync(site, "report");
+            Assert.IsType<AcquireResult.Held>(
+                await one.AcquireAsync("report", s_try with { Key = IdempotentRequestsTests.Request("k") }, default)
+            );
+            await site.Observer.DeleteAsync(holder);
+
+            LockGrant grant = await Instances.GrantedAsync(
+                one.AcquireAsync("report", s_try with { Key = IdempotentRequestsTests.Request("k") }, default)
+            );
+            KeyedRequest again = IdempotentRequestsTests.Request("k");
+            LockGrant same = await Instances.GrantedAsync(two.AcquireAsync("report", s_try with { Key = again }, default));
+
+            Assert.True(again.Replayed);
+            Assert.Equal(grant.LeaseId, same.LeaseId);
+        });
+
+    [Fact]
+    public Task Readers_wait_for_native_writers_only() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Locks locks = site.Start(Bridged).Locks;
+            string reader = await EnterAsync(site, "report", "__rlock__");
+
+            LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
+            string writer = await EnterAsync(site, "report");
+            Assert.IsType<AcquireResult.Held>(await locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
+
+            LockState state = await locks.GetAsync("report", default);
+            Assert.Equal(["native", "me"], state.Holders.Select(one => one.Owner));
+            Assert.Equal(LockMode.Exclusive, Assert.Single(state.Waiters).Mode);
+            await locks.ReleaseAsync("report", first.LeaseId);
+            Assert.Equal([reader, writer], await ContendersAsync(site, "report"));
+        });
+
+    [Fact]
+    public Task A_lease_on_several_locks_waits_for_the_native_holders_of_each() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start(Bridged);
+            string[] holders = [await EnterAsync(site, "report-a"), await EnterAsync(site, "report-c")];
+            Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(
+                [
+                    new LockMember("other", LockMode.Exclusive),
+                    new LockMember("report-a", LockMode.Exclusive),
+                    new LockMember("report-c", LockMode.Shared),
+                ],
+                s_wait,
+                default
+            );
+
+            foreach (string holder in holders)
+            {
+                await site.PassAsync(TimeSpan.FromSeconds(5));
+                Assert.False(waiting.IsCompleted);
+                await site.Observer.DeleteAsync(holder);
+            }
+
+            LockGrant grant = await Instances.GrantedAsync(waiting);
+            Assert.Single(await ContendersAsync(site, "report-c"));
+            Assert.True(await instance.MultiLocks.ReleaseAsync(grant.LeaseId, null));
+            Assert.Empty(await ContendersAsync(site, "report-a"));
+            Assert.Empty(await ContendersAsync(site, "report-c"));
+        });
+
+    [Fact]
+    public Task A_lock_of_another_name_has_nothing_to_do_with_native_clients() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Locks locks = site.Start(Bridged).Locks;
+            await EnterAsync(site, "other");
+
+            await Instances.GrantedAsync(locks.AcquireAsync("other", s_try, default));
+
+            Assert.Empty((await locks.GetAsync("other", default)).Waiters);
+        });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Who_asks_again_after_an_unknown_outcome_keeps_the_lease_of_which_it_is_told(bool isWritten) => Scenario.PlayAsync(async site =>
-    {
-        static AcquireOptions Keyed() => s_wait with { Ttl = TimeSpan.FromHours(1), Key = new KeyedRequest("test", "key", new byte[32]) };
-        VirtualNetwork network = site.NewNetwork();
-        await using Coordination first = site.StartWithoutUpkeep(Bridged, network);
-        Locks second = site.Start(Bridged).Locks;
-        string holder = await EnterAsync(site, "report");
-        Task<AcquireResult> waiting = first.Locks.AcquireAsync("report", Keyed(), default);
-        await site.PassAsync(TimeSpan.FromSeconds(1));
-        network.Strike(isWritten ? nameof(network.DropNextReply) : nameof(network.CutBeforeForwarding), RequestKind.Multi);
-        network.Refuse(TimeSpan.FromSeconds(4));
+    public Task Who_asks_again_after_an_unknown_outcome_keeps_the_lease_of_which_it_is_told(bool isWritten) =>
+        Scenario.PlayAsync(async site =>
+        {
+            static AcquireOptions Keyed() =>
+                s_wait with
+                {
+                    Ttl = TimeSpan.FromHours(1),
+                    Key = new KeyedRequest("test", "key", new byte[32]),
+                };
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination first = site.StartWithoutUpkeep(Bridged, network);
+            Locks second = site.Start(Bridged).Locks;
+            string holder = await EnterAsync(site, "report");
+            Task<AcquireResult> waiting = first.Locks.AcquireAsync("report", Keyed(), default);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            network.Strike(isWritten ? nameof(network.DropNextReply) : nameof(network.CutBeforeForwarding), RequestKind.Multi);
+            network.Refuse(TimeSpan.FromSeconds(4));
 
-        await site.Observer.DeleteAsync(holder);
-        await Assert.ThrowsAsync<EffectUnknownException>(() => waiting);
-        LockGrant grant = await Instances.GrantedAsync(second.AcquireAsync("report", Keyed(), default));
-        await site.PassAsync(TimeSpan.FromSeconds(20));
+            await site.Observer.DeleteAsync(holder);
+            await Assert.ThrowsAsync<EffectUnknownException>(() => waiting);
+            LockGrant grant = await Instances.GrantedAsync(second.AcquireAsync("report", Keyed(), default));
+            await site.PassAsync(TimeSpan.FromSeconds(20));
 
-        Assert.NotNull(await second.GetLeaseAsync(grant.LeaseId, default));
-    });
+            Assert.NotNull(await second.GetLeaseAsync(grant.LeaseId, default));
+        });
 
-    private static CoordinationOptions Bridged(CoordinationOptions options) => options with { Bridges = [new Bridge("report*", NativeRecipe.InterProcessReadWriteLock, Folder)] };
+    private static CoordinationOptions Bridged(CoordinationOptions options) =>
+        options with
+        {
+            Bridges = [new Bridge("report*", NativeRecipe.InterProcessReadWriteLock, Folder)],
+        };
 
     /// <summary>A native client contends for a lock.</summary>
     /// <returns>Its node.</returns>
@@ -237,10 +289,20 @@ public sealed class BridgeTests
             }
         }
 
-        return (await site.Observer.CreateAsync($"{Folder}/{name}/0f8fad5bd9cb469fa16570867728950e{tag}", Encoding.UTF8.GetBytes("native"), CreateMode.EphemeralSequential)).Path;
+        return (
+            await site.Observer.CreateAsync(
+                $"{Folder}/{name}/0f8fad5bd9cb469fa16570867728950e{tag}",
+                Encoding.UTF8.GetBytes("native"),
+                CreateMode.EphemeralSequential
+            )
+        ).Path;
     }
 
     /// <summary>The contenders at a native lock, in their order.</summary>
     private static async Task<IReadOnlyList<string>> ContendersAsync(VirtualSite site, string name) =>
-        [.. (await site.Observer.GetChildrenAsync($"{Folder}/{name}"))!.Names.OrderBy(one => one[^10..]).Select(one => $"{Folder}/{name}/{one}")];
+        [
+            .. (await site.Observer.GetChildrenAsync($"{Folder}/{name}"))!
+                .Names.OrderBy(one => one[^10..])
+                .Select(one => $"{Folder}/{name}/{one}"),
+        ];
 }

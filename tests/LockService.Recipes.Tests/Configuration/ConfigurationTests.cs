@@ -24,13 +24,19 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
             Assert.Equal(i, (await PutAsync(config, "k", $"body {i}"))!.Version);
         }
 
-        Assert.Equal(Enumerable.Range(6, 20).Reverse().Select(number => (long)number), (await config.ListVersionsAsync("k", default))!.Select(one => one.Version));
+        Assert.Equal(
+            Enumerable.Range(6, 20).Reverse().Select(number => (long)number),
+            (await config.ListVersionsAsync("k", default))!.Select(one => one.Version)
+        );
         Assert.Equal("body 25", await TextAsync(config, "k"));
         Assert.Equal("body 6", await TextAsync(config, "k", 6));
         Assert.Null(await config.GetAsync("k", 5, null, TimeSpan.Zero, default));
         Assert.Equal(20, await BodiesAsync());
 
-        Assert.Equal(26, Assert.IsType<RollBackResult.Done>(await config.RollBackAsync("k", 6, "me", StateCondition.None, null)).State.Version);
+        Assert.Equal(
+            26,
+            Assert.IsType<RollBackResult.Done>(await config.RollBackAsync("k", 6, "me", StateCondition.None, null)).State.Version
+        );
         Assert.IsType<RollBackResult.NotFound>(await config.RollBackAsync("k", 5, "me", StateCondition.None, null));
         Assert.Equal("body 6", await TextAsync(config, "k"));
         for (int i = 27; i <= 46; i++)
@@ -57,7 +63,10 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
 
         await PutAsync(config, "k", "beside");
 
-        Assert.Equal([(5, null), (4, "a"), (3, "b"), (1, "a")], (await config.ListVersionsAsync("k", default))!.Select(one => ((int)one.Version, one.Comment)));
+        Assert.Equal(
+            [(5, null), (4, "a"), (3, "b"), (1, "a")],
+            (await config.ListVersionsAsync("k", default))!.Select(one => ((int)one.Version, one.Comment))
+        );
         Assert.Equal(4, await BodiesAsync());
     }
 
@@ -83,7 +92,12 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
                     kept.Insert(0, (next, text, $"Version {version} again"));
                     break;
                 case < 6:
-                    TransactionOperation[] puts = [.. Enumerable.Range(0, 2).Select(n => new TransactionOperation.PutConfig("k", Value($"{i}.{n}", null, replaces: false)))];
+                    TransactionOperation[] puts =
+                    [
+                        .. Enumerable
+                            .Range(0, 2)
+                            .Select(n => new TransactionOperation.PutConfig("k", Value($"{i}.{n}", null, replaces: false))),
+                    ];
                     await one.Transactions.RunAsync([], puts, [], null, default);
                     kept.InsertRange(0, [(next + 1, $"{i}.1", null), (next, $"{i}.0", null)]);
                     break;
@@ -102,7 +116,10 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
 
         Assert.Equal(20, kept.Count);
         Configuration fresh = _instances.Start().Configuration;
-        Assert.Equal(kept.Select(version => (version.Version, version.Comment)), (await fresh.ListVersionsAsync("k", default))!.Select(version => (version.Version, version.Comment)));
+        Assert.Equal(
+            kept.Select(version => (version.Version, version.Comment)),
+            (await fresh.ListVersionsAsync("k", default))!.Select(version => (version.Version, version.Comment))
+        );
         foreach ((long version, string text, _) in kept)
         {
             Assert.Equal(text, await TextAsync(fresh, "k", version));
@@ -120,7 +137,9 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
         for (int round = 1; round <= 5; round++)
         {
             var condition = new StateCondition(true, [state.Tag]);
-            ConfigState?[] changed = await Task.WhenAll(Enumerable.Range(0, 10).Select(i => PutAsync(all[i % 2], "k", $"{round}.{i}", condition)));
+            ConfigState?[] changed = await Task.WhenAll(
+                Enumerable.Range(0, 10).Select(i => PutAsync(all[i % 2], "k", $"{round}.{i}", condition))
+            );
 
             state = Assert.Single(changed.OfType<ConfigState>());
             Assert.Equal(round + 1, state.Version);
@@ -254,7 +273,9 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     public async Task No_more_than_a_hundred_keys_go_with_one_lease()
     {
         Coordination one = _instances.Start();
-        string lease = (await Instances.GrantedAsync(one.Locks.AcquireAsync("l", new AcquireOptions { Owner = "me", Ttl = s_long }, default))).LeaseId;
+        string lease = (
+            await Instances.GrantedAsync(one.Locks.AcquireAsync("l", new AcquireOptions { Owner = "me", Ttl = s_long }, default))
+        ).LeaseId;
         for (int i = 0; i < 100; i++)
         {
             await PutAsync(one.Configuration, $"k{i}", "1", leaseId: lease);
@@ -298,42 +319,52 @@ public sealed class ConfigurationTests(ZooKeeperFixture zooKeeper) : IClassFixtu
     }
 
     [Fact]
-    public Task A_stream_does_not_go_on_with_what_was_before_the_state_with_which_it_began() => Scenario.PlayAsync(async site =>
-    {
-        Configuration one = site.Start().Configuration;
-        Configuration two = site.Start().Configuration;
-        using Subscription<ConfigEvent> kept = await two.ListenAsync("", _ => true, null, default);
-        bool isOver = false;
-        Task putting = PutManyAsync();
-        for (int i = 0; i < 200; i++)
+    public Task A_stream_does_not_go_on_with_what_was_before_the_state_with_which_it_began() =>
+        Scenario.PlayAsync(async site =>
         {
-            using Subscription<ConfigEvent> events = await two.ListenAsync("", _ => true, null, default);
-            ConfigEvent first = Assert.Single(await events.ReadAsync(s_long, default));
-            long begun = first.All!.Select(state => state.Tag).SingleOrDefault();
-            IReadOnlyList<ConfigEvent> next;
-            while ((next = await events.ReadAsync(s_long, default)).Count == 0)
+            Configuration one = site.Start().Configuration;
+            Configuration two = site.Start().Configuration;
+            using Subscription<ConfigEvent> kept = await two.ListenAsync("", _ => true, null, default);
+            bool isOver = false;
+            Task putting = PutManyAsync();
+            for (int i = 0; i < 200; i++)
             {
+                using Subscription<ConfigEvent> events = await two.ListenAsync("", _ => true, null, default);
+                ConfigEvent first = Assert.Single(await events.ReadAsync(s_long, default));
+                long begun = first.All!.Select(state => state.Tag).SingleOrDefault();
+                IReadOnlyList<ConfigEvent> next;
+                while ((next = await events.ReadAsync(s_long, default)).Count == 0) { }
+
+                Assert.All(next, later => Assert.True(later.State is null || later.State.Tag > begun));
+                using Subscription<ConfigEvent> again = await two.ListenAsync("", _ => true, first.Id, default);
+                Assert.Equal(ConfigEventType.Resync, Assert.Single(await again.ReadAsync(s_long, default)).Type);
             }
 
-            Assert.All(next, later => Assert.True(later.State is null || later.State.Tag > begun));
-            using Subscription<ConfigEvent> again = await two.ListenAsync("", _ => true, first.Id, default);
-            Assert.Equal(ConfigEventType.Resync, Assert.Single(await again.ReadAsync(s_long, default)).Type);
-        }
+            isOver = true;
+            await putting;
 
-        isOver = true;
-        await putting;
-
-        async Task PutManyAsync()
-        {
-            while (!isOver)
+            async Task PutManyAsync()
             {
-                await Task.WhenAll(PutAsync(one, "k", "1"), PutAsync(one, "k", "2"));
+                while (!isOver)
+                {
+                    await Task.WhenAll(PutAsync(one, "k", "1"), PutAsync(one, "k", "2"));
+                }
             }
-        }
-    });
+        });
 
-    private static Task<ConfigState?> PutAsync(Configuration config, string key, string body, StateCondition? condition = null, string? leaseId = null) =>
-        config.PutAsync(key, new NewConfig(Encoding.UTF8.GetBytes(body), "text/plain", "me", null) { LeaseId = leaseId }, condition ?? StateCondition.None, null);
+    private static Task<ConfigState?> PutAsync(
+        Configuration config,
+        string key,
+        string body,
+        StateCondition? condition = null,
+        string? leaseId = null
+    ) =>
+        config.PutAsync(
+            key,
+            new NewConfig(Encoding.UTF8.GetBytes(body), "text/plain", "me", null) { LeaseId = leaseId },
+            condition ?? StateCondition.None,
+            null
+        );
 
     private static async Task<string?> TextAsync(Configuration config, string key, long? version = null) =>
         Text(await config.GetAsync(key, version, null, TimeSpan.Zero, default));

@@ -35,6 +35,9 @@ public sealed class ConfigurationWatchTests(ApacheFixture zooKeeper) : IClassFix
     private async Task<int> WatchesAsync()
     {
         string[] lines = (await ((ZooKeeperServer)zooKeeper.Server).AskAsync("wchp")).Split('\n');
-        return lines.Index().Where(line => line.Item.Contains("/config", StringComparison.Ordinal)).Sum(path => lines.Skip(path.Index + 1).TakeWhile(line => line.StartsWith('\t')).Count());
+        return lines
+            .Index()
+            .Where(line => line.Item.Contains("/config", StringComparison.Ordinal))
+            .Sum(path => lines.Skip(path.Index + 1).TakeWhile(line => line.StartsWith('\t')).Count());
     }
 }

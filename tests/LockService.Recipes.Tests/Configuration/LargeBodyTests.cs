@@ -102,7 +102,9 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Configuration[] all = [_instances.Start().Configuration, _instances.Start().Configuration];
         NewConfig[] values = [NewValue(1, 1_000_000), NewValue(2, 1_000_000)];
 
-        ConfigState?[] states = await Task.WhenAll(all.Zip(values, (config, value) => config.PutAsync("k", value, new StateCondition(false), null)));
+        ConfigState?[] states = await Task.WhenAll(
+            all.Zip(values, (config, value) => config.PutAsync("k", value, new StateCondition(false), null))
+        );
 
         Assert.Single(states.OfType<ConfigState>());
         Assert.Equal(values[states[0] is null ? 1 : 0].Body.ToArray(), await ReadAsync(all[0], "k"));
@@ -116,7 +118,9 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         await config.PutAsync("k", NewValue(1, 10), StateCondition.None, null);
 
         await Eventually.TrueAsync("the limits are known", async () =>
-            await Record.ExceptionAsync(() => config.PutAsync("k", NewValue(2, 3_000_000), StateCondition.None, null)) is QuotaExceededException);
+            await Record.ExceptionAsync(() => config.PutAsync("k", NewValue(2, 3_000_000), StateCondition.None, null))
+            is QuotaExceededException
+        );
         await config.SweepAsync(default);
         Assert.Equal(0, await CountAsync());
         await Assert.ThrowsAsync<QuotaExceededException>(() => config.PutAsync("k", NewValue(2, 3_000_000), StateCondition.None, null));
@@ -135,17 +139,20 @@ public sealed class LargeBodyTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         ConfigPart part = instance.Configuration.Borrow("k");
 
         await Assert.ThrowsAnyAsync<CoordinationException>(() => instance.Configuration.Pieces.RunAsync([value], default, async _ =>
-        {
-            await sweeper.SweepAsync(default);
-            clock.Advance(TimeSpan.FromMinutes(9));
-            await sweeper.SweepAsync(default);
-            Assert.Single((await instance.Direct.GetChildrenAsync(Pieces))!.Names);
-            clock.Advance(TimeSpan.FromMinutes(2));
-            await sweeper.SweepAsync(default);
-            Assert.Empty((await instance.Direct.GetChildrenAsync(Pieces))!.Names);
-            return await new MultiDocumentTransaction(instance.Services, [part]).RunAsync(
-                () => part.Put(value) is not null, _ => { }, Deadline.After(TimeSpan.FromSeconds(1), TimeProvider.System));
-        }));
+            {
+                await sweeper.SweepAsync(default);
+                clock.Advance(TimeSpan.FromMinutes(9));
+                await sweeper.SweepAsync(default);
+                Assert.Single((await instance.Direct.GetChildrenAsync(Pieces))!.Names);
+                clock.Advance(TimeSpan.FromMinutes(2));
+                await sweeper.SweepAsync(default);
+                Assert.Empty((await instance.Direct.GetChildrenAsync(Pieces))!.Names);
+                return await new MultiDocumentTransaction(instance.Services, [part]).RunAsync(
+                    () => part.Put(value) is not null,
+                    _ => { },
+                    Deadline.After(TimeSpan.FromSeconds(1), TimeProvider.System)
+                );
+            }));
 
         Assert.Null(await instance.Configuration.GetAsync("k", null, null, TimeSpan.Zero, default));
     }

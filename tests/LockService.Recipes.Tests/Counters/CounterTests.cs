@@ -59,7 +59,15 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         await instance.Counters.IncrementAsync("c", new IncrementOptions { By = start }, s_never);
 
         IncrementResult result = await instance.Counters.IncrementAsync(
-            "c", new IncrementOptions { By = by, Min = Math.Min(bound, 0), Max = Math.Max(bound, 0) }, s_never);
+            "c",
+            new IncrementOptions
+            {
+                By = by,
+                Min = Math.Min(bound, 0),
+                Max = Math.Max(bound, 0),
+            },
+            s_never
+        );
 
         Assert.Equal(new IncrementResult(start, start, InRange: false), result);
         Assert.Equal($"{start}", await instance.TextAsync(Path));
@@ -98,7 +106,8 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         int versionBefore = (await instance.Direct.ExistsAsync(Path))!.Value.Version;
 
         IncrementResult[] results = await Task.WhenAll(
-            Enumerable.Range(0, 1_000).Select(_ => instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never)));
+            Enumerable.Range(0, 1_000).Select(_ => instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never))
+        );
 
         Assert.Equal(Enumerable.Range(2, 1_000).Select(value => (long)value), results.Select(result => result.Value));
         Assert.True((await instance.Direct.ExistsAsync(Path))!.Value.Version - versionBefore < 100, "they did not share changes");
@@ -110,7 +119,8 @@ public sealed class CounterTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
         IncrementResult[] results = await Task.WhenAll(
-            Enumerable.Range(0, 50).Select(_ => instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 10 }, s_never)));
+            Enumerable.Range(0, 50).Select(_ => instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 10 }, s_never))
+        );
 
         Assert.Equal(10, results.Count(result => result.InRange));
         Assert.Equal("10", await instance.TextAsync(Path));

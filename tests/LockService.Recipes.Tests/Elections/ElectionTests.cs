@@ -33,7 +33,9 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Assert.True(await one.ResignAsync("e", first.LeaseId, null, null));
         Assert.Null((await two.GetAsync("e", default)).Leader);
         Assert.Equal(
-            [(ElectionEventType.Elected, "a"), (ElectionEventType.Resigned, "a")], (await ReadAsync(events, 2)).Select(one => (one.Type, one.Candidate)));
+            [(ElectionEventType.Elected, "a"), (ElectionEventType.Resigned, "a")],
+            (await ReadAsync(events, 2)).Select(one => (one.Type, one.Candidate))
+        );
     }
 
     [Fact]
@@ -86,85 +88,94 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Fact]
-    public Task V2_if_the_named_successor_leaves_the_first_in_line_leads() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Elections one = site.Start().Elections;
-        Elections away = site.Start(network: network).Elections;
-        Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("old"), default));
-        Task<CampaignResult> first = one.CampaignAsync("e", Candidate("first", wait: s_long), default);
-        await StandAsync(one, 1);
-        Task<CampaignResult> named = away.CampaignAsync("e", Candidate("named", wait: s_long), default);
-        await StandAsync(one, 2);
-
-        // It stands still when it is its turn, as if its machine had gone.
-        network.Stall(TimeSpan.FromSeconds(20));
-        await one.ResignAsync("e", leader.LeaseId, "named", null);
-        TimeSpan resigned = site.Now;
-
-        Assert.Equal("first", (await ElectedAsync(first)).Candidate);
-        site.AssertTook(resigned, TimeSpan.FromSeconds(3));
-        Assert.False(named.IsCompletedSuccessfully);
-    });
-
-    [Fact]
-    public Task If_the_named_successor_gives_up_at_that_moment_the_first_in_line_leads_at_once() => Scenario.PlayAsync(async site =>
-    {
-        Elections one = site.Start().Elections;
-        Elections two = site.Start().Elections;
-        for (TimeSpan after = TimeSpan.Zero; ; after += TimeSpan.FromMilliseconds(0.1))
+    public Task V2_if_the_named_successor_leaves_the_first_in_line_leads() =>
+        Scenario.PlayAsync(async site =>
         {
-            using var leaving = new CancellationTokenSource();
+            VirtualNetwork network = site.NewNetwork();
+            Elections one = site.Start().Elections;
+            Elections away = site.Start(network: network).Elections;
             Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("old"), default));
             Task<CampaignResult> first = one.CampaignAsync("e", Candidate("first", wait: s_long), default);
             await StandAsync(one, 1);
-            Task<CampaignResult> named = two.CampaignAsync("e", Candidate("named", wait: s_long), leaving.Token);
+            Task<CampaignResult> named = away.CampaignAsync("e", Candidate("named", wait: s_long), default);
             await StandAsync(one, 2);
 
+            // It stands still when it is its turn, as if its machine had gone.
+            network.Stall(TimeSpan.FromSeconds(20));
+            await one.ResignAsync("e", leader.LeaseId, "named", null);
             TimeSpan resigned = site.Now;
-            Task<bool> resigning = one.ResignAsync("e", leader.LeaseId, "named", null);
-            await site.PassAsync(after);
-            if (named.IsCompleted)
-            {
-                // It leads: there is no later moment.
-                return;
-            }
 
-            await leaving.CancelAsync();
-
-            leader = await ElectedAsync(first);
-            Assert.InRange(site.Now - resigned, TimeSpan.Zero, TimeSpan.FromMilliseconds(200));
-            Assert.True(await resigning);
-            await one.ResignAsync("e", leader.LeaseId, null, null);
-        }
-    });
+            Assert.Equal("first", (await ElectedAsync(first)).Candidate);
+            site.AssertTook(resigned, TimeSpan.FromSeconds(3));
+            Assert.False(named.IsCompletedSuccessfully);
+        });
 
     [Fact]
-    public Task V1_a_value_is_changed_by_the_leader_only_and_that_does_not_renew_its_lease() => Scenario.PlayAsync(async site =>
-    {
-        Elections one = site.Start().Elections;
-        Elections two = site.Start().Elections;
-        var ttl = TimeSpan.FromSeconds(4);
-        Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("a", ttl: ttl), default));
-        TimeSpan began = site.Now;
-        Task<CampaignResult> next = two.CampaignAsync("e", Candidate("b", "7", wait: s_long), default);
-        await StandAsync(one, 1);
-
-        for (int proclaimed = 0; proclaimed < 30; proclaimed++)
+    public Task If_the_named_successor_gives_up_at_that_moment_the_first_in_line_leads_at_once() =>
+        Scenario.PlayAsync(async site =>
         {
-            // Through both instances, one of which has never seen the lease before.
-            Leadership? still = await (proclaimed % 2 == 0 ? two : one).ProclaimAsync("e", leader.LeaseId, Encoding.UTF8.GetBytes($"{proclaimed}"), null, default);
-            ElectionState state = await one.GetAsync("e", default);
-            Assert.Equal($"{proclaimed}", Text(state.Leader!.Value));
-            Assert.Equal((leader.Term, leader.LeaseId, leader.Term), (still!.Term, still.LeaseId, state.Leader.Term));
-            await site.PassAsync(ttl / 32);
-        }
+            Elections one = site.Start().Elections;
+            Elections two = site.Start().Elections;
+            for (TimeSpan after = TimeSpan.Zero; ; after += TimeSpan.FromMilliseconds(0.1))
+            {
+                using var leaving = new CancellationTokenSource();
+                Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("old"), default));
+                Task<CampaignResult> first = one.CampaignAsync("e", Candidate("first", wait: s_long), default);
+                await StandAsync(one, 1);
+                Task<CampaignResult> named = two.CampaignAsync("e", Candidate("named", wait: s_long), leaving.Token);
+                await StandAsync(one, 2);
 
-        Assert.Equal("7", Text((await ElectedAsync(next)).Value));
-        site.AssertTook(began, ttl);
-        Assert.Null(await one.ProclaimAsync("e", leader.LeaseId, "8"u8.ToArray(), null, default));
-        Assert.Equal("7", Text((await one.GetAsync("e", default)).Leader!.Value));
-    });
+                TimeSpan resigned = site.Now;
+                Task<bool> resigning = one.ResignAsync("e", leader.LeaseId, "named", null);
+                await site.PassAsync(after);
+                if (named.IsCompleted)
+                {
+                    // It leads: there is no later moment.
+                    return;
+                }
+
+                await leaving.CancelAsync();
+
+                leader = await ElectedAsync(first);
+                Assert.InRange(site.Now - resigned, TimeSpan.Zero, TimeSpan.FromMilliseconds(200));
+                Assert.True(await resigning);
+                await one.ResignAsync("e", leader.LeaseId, null, null);
+            }
+        });
+
+    [Fact]
+    public Task V1_a_value_is_changed_by_the_leader_only_and_that_does_not_renew_its_lease() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Elections one = site.Start().Elections;
+            Elections two = site.Start().Elections;
+            var ttl = TimeSpan.FromSeconds(4);
+            Leadership leader = await ElectedAsync(one.CampaignAsync("e", Candidate("a", ttl: ttl), default));
+            TimeSpan began = site.Now;
+            Task<CampaignResult> next = two.CampaignAsync("e", Candidate("b", "7", wait: s_long), default);
+            await StandAsync(one, 1);
+
+            for (int proclaimed = 0; proclaimed < 30; proclaimed++)
+            {
+                // Through both instances, one of which has never seen the lease before.
+                Leadership? still = await (proclaimed % 2 == 0 ? two : one).ProclaimAsync(
+                    "e",
+                    leader.LeaseId,
+                    Encoding.UTF8.GetBytes($"{proclaimed}"),
+                    null,
+                    default
+                );
+                ElectionState state = await one.GetAsync("e", default);
+                Assert.Equal($"{proclaimed}", Text(state.Leader!.Value));
+                Assert.Equal((leader.Term, leader.LeaseId, leader.Term), (still!.Term, still.LeaseId, state.Leader.Term));
+                await site.PassAsync(ttl / 32);
+            }
+
+            Assert.Equal("7", Text((await ElectedAsync(next)).Value));
+            site.AssertTook(began, ttl);
+            Assert.Null(await one.ProclaimAsync("e", leader.LeaseId, "8"u8.ToArray(), null, default));
+            Assert.Equal("7", Text((await one.GetAsync("e", default)).Leader!.Value));
+        });
 
     [Fact]
     public async Task A_renewal_keeps_what_was_proclaimed()
@@ -199,20 +210,23 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     }
 
     [Fact]
-    public Task Events_tell_what_leaders_do_and_how_they_end() => Scenario.PlayAsync(async site =>
-    {
-        Elections elections = site.Start().Elections;
-        using Subscription<ElectionEvent> events = await elections.ListenAsync("e", null, default);
-        Assert.Null(Assert.Single(await events.ReadAsync(s_long, default)).State!.Leader);
+    public Task Events_tell_what_leaders_do_and_how_they_end() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Elections elections = site.Start().Elections;
+            using Subscription<ElectionEvent> events = await elections.ListenAsync("e", null, default);
+            Assert.Null(Assert.Single(await events.ReadAsync(s_long, default)).State!.Leader);
 
-        Leadership leader = await ElectedAsync(elections.CampaignAsync("e", Candidate("a", "1", ttl: TimeSpan.FromSeconds(2)), default));
-        await elections.ProclaimAsync("e", leader.LeaseId, "2"u8.ToArray(), null, default);
+            Leadership leader = await ElectedAsync(
+                elections.CampaignAsync("e", Candidate("a", "1", ttl: TimeSpan.FromSeconds(2)), default)
+            );
+            await elections.ProclaimAsync("e", leader.LeaseId, "2"u8.ToArray(), null, default);
 
-        ElectionEvent[] told = await ReadAsync(events, 3);
-        Assert.Equal([ElectionEventType.Elected, ElectionEventType.Proclaimed, ElectionEventType.Lost], told.Select(one => one.Type));
-        Assert.Equal(["1", "2"], told[..2].Select(one => Text(one.Value)));
-        Assert.All(told, one => Assert.Equal(("a", leader.Term), (one.Candidate, one.Term)));
-    });
+            ElectionEvent[] told = await ReadAsync(events, 3);
+            Assert.Equal([ElectionEventType.Elected, ElectionEventType.Proclaimed, ElectionEventType.Lost], told.Select(one => one.Type));
+            Assert.Equal(["1", "2"], told[..2].Select(one => Text(one.Value)));
+            Assert.All(told, one => Assert.Equal(("a", leader.Term), (one.Candidate, one.Term)));
+        });
 
     [Theory]
     [InlineData(true)]
@@ -270,10 +284,14 @@ public sealed class ElectionTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Assert.Equal(["e"], (await instance.Elections.ListAsync("", "", 10, default)).Items.Select(one => one.Name));
     }
 
-    internal static CampaignOptions Candidate(string name, string value = "null", TimeSpan wait = default, TimeSpan? ttl = null) => new()
-    {
-        Candidate = name, Value = Encoding.UTF8.GetBytes(value), Wait = wait, Ttl = ttl ?? TimeSpan.FromSeconds(30),
-    };
+    internal static CampaignOptions Candidate(string name, string value = "null", TimeSpan wait = default, TimeSpan? ttl = null) =>
+        new()
+        {
+            Candidate = name,
+            Value = Encoding.UTF8.GetBytes(value),
+            Wait = wait,
+            Ttl = ttl ?? TimeSpan.FromSeconds(30),
+        };
 
     internal static async Task<Leadership> ElectedAsync(Task<CampaignResult> campaign) =>
         Assert.IsType<CampaignResult.Elected>(await Eventually.CompletesAsync("the campaign is answered", campaign)).Leadership;

@@ -55,7 +55,9 @@ public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task A_read_that_fails_after_its_readers_have_left_is_made_again_for_the_next()
     {
         var first = new TaskCompletionSource<ReadOnlyMemory<byte>?>();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _bodies.ReadAsync("body", 3, _ => first.Task, new CancellationToken(canceled: true)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            _bodies.ReadAsync("body", 3, _ => first.Task, new CancellationToken(canceled: true))
+        );
         first.SetException(new StoreUnavailableException("ZooKeeper is away."));
 
         Assert.Equal(3, (await _bodies.ReadAsync("body", 3, _ => Task.FromResult<ReadOnlyMemory<byte>?>(new byte[3]), default))?.Length);

@@ -56,22 +56,25 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
     }
 
     [Fact]
-    public Task Without_ZooKeeper_an_increment_fails_within_its_deadline_and_never_happens() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Coordination instance = site.Start(network: network);
-        await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
-        network.Refuse(TimeSpan.FromSeconds(5));
-        network.Cut();
-        await Eventually.TrueAsync("it is disconnected", () => !instance.Status.Connected);
-        TimeSpan called = site.Now;
+    public Task Without_ZooKeeper_an_increment_fails_within_its_deadline_and_never_happens() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
+            network.Refuse(TimeSpan.FromSeconds(5));
+            network.Cut();
+            await Eventually.TrueAsync("it is disconnected", () => !instance.Status.Connected);
+            TimeSpan called = site.Now;
 
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Counters.IncrementAsync("c", new IncrementOptions(), default));
+            await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+                instance.Counters.IncrementAsync("c", new IncrementOptions(), default)
+            );
 
-        site.AssertTook(called, TimeSpan.FromSeconds(2.5));
-        await site.PassAsync(TimeSpan.FromSeconds(10));
-        Assert.Equal(2, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), default)).Value);
-    });
+            site.AssertTook(called, TimeSpan.FromSeconds(2.5));
+            await site.PassAsync(TimeSpan.FromSeconds(10));
+            Assert.Equal(2, (await instance.Counters.IncrementAsync("c", new IncrementOptions(), default)).Value);
+        });
 
     [Fact]
     public async Task No_increment_of_two_instances_is_lost_or_doubled_over_random_losses()
@@ -85,7 +88,11 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
         int answered = 0;
         using var enough = new CancellationTokenSource();
         Task<List<IncrementResult>>[] workers =
-            [.. Enumerable.Range(0, 32).Select(i => IncrementManyAsync(instances[i % 2], () => Interlocked.Increment(ref answered), enough.Token))];
+        [
+            .. Enumerable
+                .Range(0, 32)
+                .Select(i => IncrementManyAsync(instances[i % 2], () => Interlocked.Increment(ref answered), enough.Token)),
+        ];
         Task done = Task.WhenAll(workers);
         for (int i = 0; i < 20 && !done.IsCompleted; i++)
         {
@@ -167,7 +174,9 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
         var condition = new StateCondition(true, [first.Version]);
         Task dropped = instance.Proxy.DropNextReply(RequestKind.Multi);
         instance.Proxy.Refuse();
-        Task change = removal ? instance.Counters.RemoveAsync("c", condition, s_never) : instance.Counters.SetAsync("c", 2, condition, s_never);
+        Task change = removal
+            ? instance.Counters.RemoveAsync("c", condition, s_never)
+            : instance.Counters.SetAsync("c", 2, condition, s_never);
         await dropped;
         // While it does not know yet, another instance goes on from what it did.
         IncrementResult next = await other.Counters.IncrementAsync("c", new IncrementOptions { By = 10 }, s_never);
@@ -175,7 +184,9 @@ public sealed class CounterFaultTests(ZooKeeperFixture zookeeper, ITestOutputHel
         instance.Proxy.Admit();
         await Eventually.CompletesAsync("the change is answered", change);
 
-        bool done = change is Task<RemoveResult> removed ? await removed == RemoveResult.Removed : await (Task<CounterState?>)change is { Value: 2 };
+        bool done = change is Task<RemoveResult> removed
+            ? await removed == RemoveResult.Removed
+            : await (Task<CounterState?>)change is { Value: 2 };
         Assert.True(done);
         Assert.Equal(removal ? 0 : 2, next.Previous);
         Assert.Equal($"{next.Value}", await instance.TextAsync(Path));

@@ -40,9 +40,16 @@ public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixtur
 
         // kazoo gives up after a collision that it meets again and again; programs that use it call again.
         Task<List<IncrementResult>> ours = IncrementUntilAsync(instance, enough.Token);
-        long[] theirs = [.. (await kazoo.EvaluateAsync(
-            $"(lambda c, retry: [retry(c.__add__, 1).post_value for _ in range(200)])({Counter}, KazooRetry(max_tries=-1, delay=0.001, max_delay=0.01))"))
-            .EnumerateArray().Select(value => value.GetInt64())];
+        long[] theirs =
+        [
+            .. (
+                await kazoo.EvaluateAsync(
+                    $"(lambda c, retry: [retry(c.__add__, 1).post_value for _ in range(200)])({Counter}, KazooRetry(max_tries=-1, delay=0.001, max_delay=0.01))"
+                )
+            )
+                .EnumerateArray()
+                .Select(value => value.GetInt64()),
+        ];
         await enough.CancelAsync();
 
         List<IncrementResult> mine = await ours;
@@ -63,9 +70,7 @@ public sealed class CounterKazooTests(ZooKeeperFixture zookeeper) : IClassFixtur
             IncrementResult ours = await instance.Counters.IncrementAsync("c", new IncrementOptions(), s_never);
             results.Add(ours);
             // kazoo has no line to stand in, and would come too late again and again on a slow machine. So it goes first now.
-            while (!enough.IsCancellationRequested && (await instance.Counters.GetAsync("c", s_never))?.Value == ours.Value)
-            {
-            }
+            while (!enough.IsCancellationRequested && (await instance.Counters.GetAsync("c", s_never))?.Value == ours.Value) { }
         }
 
         return results;

@@ -20,7 +20,11 @@ public sealed class CounterLoadTests(ZooKeeperFixture zookeeper) : IClassFixture
         Assert.DoesNotContain(waiting, call => call.IsCompleted);
 
         instance.Proxy.Resume();
-        IncrementResult[] results = await Eventually.CompletesAsync("those that waited are answered", Task.WhenAll(waiting), TimeSpan.FromMinutes(1));
+        IncrementResult[] results = await Eventually.CompletesAsync(
+            "those that waited are answered",
+            Task.WhenAll(waiting),
+            TimeSpan.FromMinutes(1)
+        );
         await first;
         Assert.Equal(Enumerable.Range(3, 19_999), results.Select(result => (int)result.Value));
         // The creation is version 0. Then one write for the first, and ten for the others.
@@ -41,7 +45,12 @@ public sealed class CounterLoadTests(ZooKeeperFixture zookeeper) : IClassFixture
         await IsRefusedAsync(instance, "c");
 
         instance.Proxy.Resume();
-        Assert.Equal([2, 3], (await Eventually.CompletesAsync("the callers that stayed are answered", Task.WhenAll(first, last))).Select(result => result.Value));
+        Assert.Equal(
+            [2, 3],
+            (await Eventually.CompletesAsync("the callers that stayed are answered", Task.WhenAll(first, last))).Select(result =>
+                result.Value
+            )
+        );
         Assert.Equal("3", await instance.TextAsync(Path));
     }
 
@@ -56,8 +65,13 @@ public sealed class CounterLoadTests(ZooKeeperFixture zookeeper) : IClassFixture
         return first;
     }
 
-    private static async Task IsRefusedAsync(TestInstance instance, string name) => await Assert.ThrowsAsync<StoreUnavailableException>(
-        () => Eventually.CompletesAsync("one more is refused", instance.Counters.IncrementAsync(name, new IncrementOptions(), CancellationToken.None)));
+    private static async Task IsRefusedAsync(TestInstance instance, string name) =>
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Eventually.CompletesAsync(
+                "one more is refused",
+                instance.Counters.IncrementAsync(name, new IncrementOptions(), CancellationToken.None)
+            )
+        );
 
     private static Task<IncrementResult> IncrementAsync(TestInstance instance, CancellationToken cancellation = default) =>
         instance.Counters.IncrementAsync("c", new IncrementOptions(), cancellation);

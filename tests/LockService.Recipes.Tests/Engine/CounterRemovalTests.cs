@@ -38,7 +38,10 @@ public sealed class CounterRemovalTests(ZooKeeperFixture zookeeper) : IClassFixt
         Assert.Null(await instance.Counters.GetAsync("c", s_never));
         Assert.Empty((await instance.Counters.ListAsync("", "", 10, s_never)).Items);
         Assert.Equal(RemoveResult.NotFound, await RemoveAsync(instance));
-        Assert.Equal(new IncrementResult(8, 7, InRange: true), await instance.Counters.IncrementAsync("c", new IncrementOptions { Initial = 7 }, s_never));
+        Assert.Equal(
+            new IncrementResult(8, 7, InRange: true),
+            await instance.Counters.IncrementAsync("c", new IncrementOptions { Initial = 7 }, s_never)
+        );
         Assert.True((await instance.Counters.GetAsync("c", s_never))!.Version > before!.Version);
         Assert.Equal(2, (await instance.Direct.ExistsAsync(Path))?.Version);
     }

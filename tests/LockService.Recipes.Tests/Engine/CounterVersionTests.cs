@@ -47,9 +47,14 @@ public sealed class CounterVersionTests : IAsyncLifetime
         await using TestInstance one = await StartAtAsync(start);
         await using TestInstance two = await TestInstance.StartAsync(_server, "");
 
-        List<IncrementResult>[] results = await Task.WhenAll(Enumerable.Range(0, 16).Select(i => IncrementManyAsync(i % 2 == 0 ? one : two)));
+        List<IncrementResult>[] results = await Task.WhenAll(
+            Enumerable.Range(0, 16).Select(i => IncrementManyAsync(i % 2 == 0 ? one : two))
+        );
 
-        Assert.Equal(Enumerable.Range(101, 320).Select(value => (long)value), results.SelectMany(some => some).Select(result => result.Value).Order());
+        Assert.Equal(
+            Enumerable.Range(101, 320).Select(value => (long)value),
+            results.SelectMany(some => some).Select(result => result.Value).Order()
+        );
         Assert.Equal("420", await one.TextAsync(Path));
     }
 

@@ -7,7 +7,12 @@ namespace LockService.Recipes.Tests;
 /// <summary>Every change of limits, fences and computed values happens once, whatever becomes of its transaction on the way.</summary>
 public sealed class EveryDocumentUnitTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly TakeOptions s_slow = new() { Limit = 5, Burst = 5, Window = TimeSpan.FromDays(30) };
+    private static readonly TakeOptions s_slow = new()
+    {
+        Limit = 5,
+        Burst = 5,
+        Window = TimeSpan.FromDays(30),
+    };
 
     public enum Change
     {
@@ -37,84 +42,111 @@ public sealed class EveryDocumentUnitTests(ZooKeeperFixture zookeeper) : IClassF
     [InlineData(Change.RemoveKey, true)]
     [InlineData(Change.Transaction, false)]
     [InlineData(Change.Transaction, true)]
-    public Task It_happens_once(Change change, bool isKeyed) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        instance.Time.Start(() => true);
-        elsewhere.Time.Start(() => false);
-        KeyedRequest? key = isKeyed ? IdempotentRequestsTests.Request("k") : null;
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") }, default);
-        await elsewhere.RateLimits.TakeAsync("a", s_slow, null, default);
-        await elsewhere.RateLimits.TakeAsync("b", s_slow, null, default);
-        await elsewhere.Fences.PassAsync("f", 1, null, default);
-        var asked = new AcquireOptions { Owner = "loader", Ttl = TimeSpan.FromMinutes(5) };
-        string lease = Assert.IsType<OnceResult.Loader>(await elsewhere.Once.GetAsync("v", asked, default)).Grant.LeaseId;
-        await instance.Time.KnownAsync(default);
-        await elsewhere.Configuration.PutAsync("c", Text("old"), StateCondition.None, null);
+    public Task It_happens_once(Change change, bool isKeyed) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
+                instance.Time.Start(() => true);
+                elsewhere.Time.Start(() => false);
+                KeyedRequest? key = isKeyed ? IdempotentRequestsTests.Request("k") : null;
+                await instance.Counters.IncrementAsync(
+                    "other",
+                    new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") },
+                    default
+                );
+                await elsewhere.RateLimits.TakeAsync("a", s_slow, null, default);
+                await elsewhere.RateLimits.TakeAsync("b", s_slow, null, default);
+                await elsewhere.Fences.PassAsync("f", 1, null, default);
+                var asked = new AcquireOptions { Owner = "loader", Ttl = TimeSpan.FromMinutes(5) };
+                string lease = Assert.IsType<OnceResult.Loader>(await elsewhere.Once.GetAsync("v", asked, default)).Grant.LeaseId;
+                await instance.Time.KnownAsync(default);
+                await elsewhere.Configuration.PutAsync("c", Text("old"), StateCondition.None, null);
 
-        Func<Task?, Task> lose = Losses.Arrange(instance, loss);
-        Task<bool> call = CallAsync(instance, change, lease, key);
-        await lose(null);
+                Func<Task?, Task> lose = Losses.Arrange(instance, loss);
+                Task<bool> call = CallAsync(instance, change, lease, key);
+                await lose(null);
 
-        Assert.True(await Eventually.CompletesAsync("the call is answered", call), "it was refused");
-        switch (change)
+                Assert.True(await Eventually.CompletesAsync("the call is answered", call), "it was refused");
+                switch (change)
+                {
+                    case Change.Take or Change.TakeAll:
+                        Assert.Equal(3, (await elsewhere.RateLimits.GetAsync("a", default))!.Remaining);
+                        Assert.Equal(change == Change.Take ? 4 : 3, (await elsewhere.RateLimits.GetAsync("b", default))!.Remaining);
+                        break;
+                    case Change.Pass:
+                        Assert.Equal(7, await elsewhere.Fences.GetAsync("f", default));
+                        break;
+                    case Change.Publish:
+                        var reader = Assert.IsType<OnceResult.Reader>(await elsewhere.Once.GetAsync("v", asked, default));
+                        Assert.Equal("1", Encoding.UTF8.GetString(reader.Json.Span));
+                        break;
+                }
+
+                if (change == Change.Transaction)
+                {
+                    Assert.Equal(1, (await elsewhere.Counters.GetAsync("t", default))!.Value);
+                    Assert.Equal(1, (await elsewhere.Queues.GetAsync("q", default))!.Ready);
+                    Assert.Equal(9, await elsewhere.Fences.GetAsync("f", default));
+                }
+                else if (change >= Change.Put)
+                {
+                    IReadOnlyList<ConfigState>? versions = await elsewhere.Configuration.ListVersionsAsync("c", default);
+                    Assert.Equal(change == Change.RemoveKey ? null : [2, 1], versions?.Select(one => one.Version));
+                    Assert.Equal(
+                        change switch
+                        {
+                            Change.RemoveKey => 0,
+                            Change.RollBack => 1,
+                            _ => 2,
+                        },
+                        (await elsewhere.Direct.GetChildrenAsync("/lockservice/bodies"))!.Names.Count
+                    );
+                }
+
+                if (isKeyed)
+                {
+                    Assert.True(
+                        await CallAsync(elsewhere, change, lease, IdempotentRequestsTests.Request("k")),
+                        "a repetition was refused"
+                    );
+                    Assert.Equal(
+                        change is Change.Take or Change.TakeAll ? 3 : 4,
+                        (await elsewhere.RateLimits.GetAsync("a", default))!.Remaining
+                    );
+                }
+            }
+        );
+
+    private static async Task<bool> CallAsync(TestInstance instance, Change change, string lease, KeyedRequest? key) =>
+        change switch
         {
-            case Change.Take or Change.TakeAll:
-                Assert.Equal(3, (await elsewhere.RateLimits.GetAsync("a", default))!.Remaining);
-                Assert.Equal(change == Change.Take ? 4 : 3, (await elsewhere.RateLimits.GetAsync("b", default))!.Remaining);
-                break;
-            case Change.Pass:
-                Assert.Equal(7, await elsewhere.Fences.GetAsync("f", default));
-                break;
-            case Change.Publish:
-                var reader = Assert.IsType<OnceResult.Reader>(await elsewhere.Once.GetAsync("v", asked, default));
-                Assert.Equal("1", Encoding.UTF8.GetString(reader.Json.Span));
-                break;
-        }
-
-        if (change == Change.Transaction)
-        {
-            Assert.Equal(1, (await elsewhere.Counters.GetAsync("t", default))!.Value);
-            Assert.Equal(1, (await elsewhere.Queues.GetAsync("q", default))!.Ready);
-            Assert.Equal(9, await elsewhere.Fences.GetAsync("f", default));
-        }
-        else if (change >= Change.Put)
-        {
-            IReadOnlyList<ConfigState>? versions = await elsewhere.Configuration.ListVersionsAsync("c", default);
-            Assert.Equal(change == Change.RemoveKey ? null : [2, 1], versions?.Select(one => one.Version));
-            Assert.Equal(change switch { Change.RemoveKey => 0, Change.RollBack => 1, _ => 2 }, (await elsewhere.Direct.GetChildrenAsync("/lockservice/bodies"))!.Names.Count);
-        }
-
-        if (isKeyed)
-        {
-            Assert.True(await CallAsync(elsewhere, change, lease, IdempotentRequestsTests.Request("k")), "a repetition was refused");
-            Assert.Equal(change is Change.Take or Change.TakeAll ? 3 : 4, (await elsewhere.RateLimits.GetAsync("a", default))!.Remaining);
-        }
-    });
-
-    private static async Task<bool> CallAsync(TestInstance instance, Change change, string lease, KeyedRequest? key) => change switch
-    {
-        Change.Take => (await instance.RateLimits.TakeAsync("a", s_slow, key, default)).IsAllowed,
-        Change.TakeAll => (await instance.RateLimits.TakeAllAsync([("b", s_slow), ("a", s_slow)], key, default)).All(one => one.IsAllowed),
-        Change.Pass => (await instance.Fences.PassAsync("f", 7, key, default)).Passed,
-        Change.Publish => await instance.Once.PublishAsync("v", lease, "1"u8.ToArray(), TimeSpan.FromHours(1), key, default),
-        Change.Put => await instance.Configuration.PutAsync("c", Text("new"), StateCondition.None, key) is { Version: 2 },
-        Change.RollBack => await instance.Configuration.RollBackAsync("c", 1, "me", StateCondition.None, key) is RollBackResult.Done { State.Version: 2 },
-        Change.Transaction => await instance.Transactions.RunAsync(
-            [new TransactionCondition.Lease(lease)],
-            [
-                new TransactionOperation.Increment("t", new IncrementOptions()),
-                new TransactionOperation.Enqueue("q", [new NewMessage(QueueTests.Bodies(1)[0])]),
-                new TransactionOperation.PutConfig("c", Text("new")),
-                new TransactionOperation.Pass("f", 9),
-                new TransactionOperation.Release(lease),
-            ],
-            [],
-            key,
-            default) is TransactionAnswer.Done { Succeeded: true, Results: [_, { MessageIds.Count: 1 }, ..] },
-        _ => await instance.Configuration.RemoveAsync("c", StateCondition.None, key) == RemoveResult.Removed,
-    };
+            Change.Take => (await instance.RateLimits.TakeAsync("a", s_slow, key, default)).IsAllowed,
+            Change.TakeAll => (await instance.RateLimits.TakeAllAsync([("b", s_slow), ("a", s_slow)], key, default)).All(one =>
+                one.IsAllowed
+            ),
+            Change.Pass => (await instance.Fences.PassAsync("f", 7, key, default)).Passed,
+            Change.Publish => await instance.Once.PublishAsync("v", lease, "1"u8.ToArray(), TimeSpan.FromHours(1), key, default),
+            Change.Put => await instance.Configuration.PutAsync("c", Text("new"), StateCondition.None, key) is { Version: 2 },
+            Change.RollBack => await instance.Configuration.RollBackAsync("c", 1, "me", StateCondition.None, key)
+                is RollBackResult.Done { State.Version: 2 },
+            Change.Transaction => await instance.Transactions.RunAsync(
+                [new TransactionCondition.Lease(lease)],
+                [
+                    new TransactionOperation.Increment("t", new IncrementOptions()),
+                    new TransactionOperation.Enqueue("q", [new NewMessage(QueueTests.Bodies(1)[0])]),
+                    new TransactionOperation.PutConfig("c", Text("new")),
+                    new TransactionOperation.Pass("f", 9),
+                    new TransactionOperation.Release(lease),
+                ],
+                [],
+                key,
+                default
+            )
+                is TransactionAnswer.Done { Succeeded: true, Results: [_, { MessageIds.Count: 1 }, ..] },
+            _ => await instance.Configuration.RemoveAsync("c", StateCondition.None, key) == RemoveResult.Removed,
+        };
 
     private static NewConfig Text(string text) => new(Encoding.UTF8.GetBytes(text), "text/plain", "me", null);
 }

@@ -7,24 +7,27 @@ namespace LockService.Recipes.Tests.Feeds;
 public sealed class ListenerTests
 {
     [Fact]
-    public Task As_many_may_wait_for_a_counter_an_election_or_a_group_as_for_locks() => Scenario.PlayAsync(async site =>
-    {
-        const int allowed = 1_100;
-        Coordination instance = site.Start(options => options with { MaxWaiters = allowed });
-        TimeSpan wait = TimeSpan.FromMinutes(1);
-
-        foreach (Func<Task> waitAsync in new Func<Task>[]
+    public Task As_many_may_wait_for_a_counter_an_election_or_a_group_as_for_locks() =>
+        Scenario.PlayAsync(async site =>
         {
-            () => instance.Counters.WaitAsync("c", 1, 9, null, wait, default),
-            () => instance.Elections.WaitForLeaderAsync("e", 0, wait, default),
-            () => instance.Groups.GetAsync("g", new GroupCondition { Members = 1, Wait = wait }, default),
-        })
-        {
-            Task[] waiting = [.. Enumerable.Range(0, allowed).Select(_ => waitAsync())];
-            await site.PassAsync(TimeSpan.FromSeconds(1));
+            const int allowed = 1_100;
+            Coordination instance = site.Start(options => options with { MaxWaiters = allowed });
+            TimeSpan wait = TimeSpan.FromMinutes(1);
 
-            await Assert.ThrowsAsync<TooManyWaitersException>(waitAsync);
-            await Task.WhenAll(waiting);
-        }
-    });
+            foreach (
+                Func<Task> waitAsync in new Func<Task>[]
+                {
+                    () => instance.Counters.WaitAsync("c", 1, 9, null, wait, default),
+                    () => instance.Elections.WaitForLeaderAsync("e", 0, wait, default),
+                    () => instance.Groups.GetAsync("g", new GroupCondition { Members = 1, Wait = wait }, default),
+                }
+            )
+            {
+                Task[] waiting = [.. Enumerable.Range(0, allowed).Select(_ => waitAsync())];
+                await site.PassAsync(TimeSpan.FromSeconds(1));
+
+                await Assert.ThrowsAsync<TooManyWaitersException>(waitAsync);
+                await Task.WhenAll(waiting);
+            }
+        });
 }

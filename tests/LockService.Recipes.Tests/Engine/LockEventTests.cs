@@ -37,54 +37,62 @@ public sealed class LockEventTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public Task A_holder_that_was_gone_before_it_was_looked_at_is_told_as_a_state_and_never_in_part() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork slow = site.NewNetwork();
-        slow.Latency = TimeSpan.FromMilliseconds(20);
-        Coordination listening = site.Start(network: slow);
-        Coordination other = site.Start();
-        using Subscription<LockEvent> locks = await listening.Locks.ListenAsync("e", null, default);
-        using Subscription<ElectionEvent> elections = await listening.Elections.ListenAsync("e", null, default);
-        await locks.ReadAsync(s_patience, default);
-        await elections.ReadAsync(s_patience, default);
+    public Task A_holder_that_was_gone_before_it_was_looked_at_is_told_as_a_state_and_never_in_part() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork slow = site.NewNetwork();
+            slow.Latency = TimeSpan.FromMilliseconds(20);
+            Coordination listening = site.Start(network: slow);
+            Coordination other = site.Start();
+            using Subscription<LockEvent> locks = await listening.Locks.ListenAsync("e", null, default);
+            using Subscription<ElectionEvent> elections = await listening.Elections.ListenAsync("e", null, default);
+            await locks.ReadAsync(s_patience, default);
+            await elections.ReadAsync(s_patience, default);
 
-        LockGrant hold = await Instances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
-        await other.Locks.ReleaseAsync("e", hold.LeaseId);
-        Leadership leader = await ElectionTests.ElectedAsync(other.Elections.CampaignAsync("e", ElectionTests.Candidate("a"), default));
-        await other.Elections.ResignAsync("e", leader.LeaseId, null, null);
+            LockGrant hold = await Instances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
+            await other.Locks.ReleaseAsync("e", hold.LeaseId);
+            Leadership leader = await ElectionTests.ElectedAsync(other.Elections.CampaignAsync("e", ElectionTests.Candidate("a"), default));
+            await other.Elections.ResignAsync("e", leader.LeaseId, null, null);
 
-        Assert.Empty(Assert.Single(await locks.ReadAsync(s_patience, default)).State!.Holders);
-        Assert.Null(Assert.Single(await elections.ReadAsync(s_patience, default)).State!.Leader);
-        await site.PassAsync(TimeSpan.FromSeconds(1));
-        await Instances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
-        await ElectionTests.ElectedAsync(other.Elections.CampaignAsync("e", ElectionTests.Candidate("b"), default));
-        Assert.Equal((LockEventType.Acquired, "me"), Assert.Single(await locks.ReadAsync(s_patience, default)) is var held ? (held.Type, held.Owner) : default);
-        Assert.Equal((ElectionEventType.Elected, "b"), Assert.Single(await elections.ReadAsync(s_patience, default)) is var led ? (led.Type, led.Candidate) : default);
-    });
+            Assert.Empty(Assert.Single(await locks.ReadAsync(s_patience, default)).State!.Holders);
+            Assert.Null(Assert.Single(await elections.ReadAsync(s_patience, default)).State!.Leader);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            await Instances.GrantedAsync(other.Locks.AcquireAsync("e", s_try, default));
+            await ElectionTests.ElectedAsync(other.Elections.CampaignAsync("e", ElectionTests.Candidate("b"), default));
+            Assert.Equal(
+                (LockEventType.Acquired, "me"),
+                Assert.Single(await locks.ReadAsync(s_patience, default)) is var held ? (held.Type, held.Owner) : default
+            );
+            Assert.Equal(
+                (ElectionEventType.Elected, "b"),
+                Assert.Single(await elections.ReadAsync(s_patience, default)) is var led ? (led.Type, led.Candidate) : default
+            );
+        });
 
     [Fact]
-    public Task Who_follows_his_lease_hears_how_it_ended_although_something_else_was_missed() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork slow = site.NewNetwork();
-        slow.Latency = TimeSpan.FromMilliseconds(20);
-        Coordination listening = site.Start(network: slow);
-        Coordination other = site.Start();
-        AcquireOptions shared = s_try with { Mode = LockMode.Shared };
-        LockGrant mine = await Instances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
-        using Subscription<LockEvent>? events = await listening.Locks.ListenToLeaseAsync(mine.LeaseId, default);
-
-        LockGrant another = await Instances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
-        await other.Locks.ReleaseAsync("report", another.LeaseId);
-        await other.Locks.ReleaseAsync("report", mine.LeaseId);
-
-        IReadOnlyList<LockEvent> told = [];
-        while (told.Count == 0)
+    public Task Who_follows_his_lease_hears_how_it_ended_although_something_else_was_missed() =>
+        Scenario.PlayAsync(async site =>
         {
-            told = await events!.ReadAsync(s_patience, default);
-        }
+            VirtualNetwork slow = site.NewNetwork();
+            slow.Latency = TimeSpan.FromMilliseconds(20);
+            Coordination listening = site.Start(network: slow);
+            Coordination other = site.Start();
+            AcquireOptions shared = s_try with { Mode = LockMode.Shared };
+            LockGrant mine = await Instances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
+            using Subscription<LockEvent>? events = await listening.Locks.ListenToLeaseAsync(mine.LeaseId, default);
 
-        Assert.Equal((LockEventType.Released, mine.FencingToken), (told[0].Type, told[0].FencingToken));
-    });
+            LockGrant another = await Instances.GrantedAsync(other.Locks.AcquireAsync("report", shared, default));
+            await other.Locks.ReleaseAsync("report", another.LeaseId);
+            await other.Locks.ReleaseAsync("report", mine.LeaseId);
+
+            IReadOnlyList<LockEvent> told = [];
+            while (told.Count == 0)
+            {
+                told = await events!.ReadAsync(s_patience, default);
+            }
+
+            Assert.Equal((LockEventType.Released, mine.FencingToken), (told[0].Type, told[0].FencingToken));
+        });
 
     [Fact]
     public async Task A_stream_outlives_the_session_that_followed_the_lock()

@@ -33,38 +33,48 @@ public sealed class EveryGroupUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
     [InlineData(Change.FirstWork)]
     [InlineData(Change.WorkGivenBack)]
     [InlineData(Change.KeyedWorkGivenBack)]
-    public Task It_happens_once(Change change) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        KeyedRequest? key = $"{change}".StartsWith("Keyed", StringComparison.Ordinal) ? IdempotentRequestsTests.Request("k") : null;
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") }, default);
-        MemberLease other = await GroupTests.JoinedAsync(elsewhere.Groups, "b");
-        MemberLease? member = change is Change.Joining or Change.KeyedJoining ? null : await GroupTests.JoinedAsync(elsewhere.Groups, "a", "1");
-        PartitionHold[] revoked = change < Change.WorkGivenBack ? [] : await RevokedAsync(elsewhere.Groups, member!, other);
-
-        Func<Task?, Task> lose = Losses.Arrange(instance, loss);
-        Task<string> call = CallAsync(instance.Groups, change, member?.LeaseId ?? "", revoked, key);
-        await lose(null);
-        string answer = await Eventually.CompletesAsync("the call is answered", call);
-
-        Assert.Equal("done", answer);
-        GroupState state = await elsewhere.Groups.GetAsync("g", new GroupCondition(), default);
-        string seen = string.Join(' ', state.Members.Select(one => $"{one.Member}{Encoding.UTF8.GetString(one.Data.Span)}"));
-        Assert.Equal(
-            change switch
+    public Task It_happens_once(Change change) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
             {
-                Change.Leaving or Change.KeyedLeaving => "bnull",
-                Change.FirstWork or Change.WorkGivenBack or Change.KeyedWorkGivenBack => "a1 bnull",
-                _ => "a2 bnull",
-            },
-            seen);
-        if (change >= Change.FirstWork)
-        {
-            int free = change == Change.FirstWork ? 0 : 2;
-            Assert.Equal(free, (await AssignedAsync(elsewhere.Groups, other.LeaseId, [])).Held.Count);
-        }
-    });
+                await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
+                KeyedRequest? key = $"{change}".StartsWith("Keyed", StringComparison.Ordinal) ? IdempotentRequestsTests.Request("k") : null;
+                await instance.Counters.IncrementAsync(
+                    "other",
+                    new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") },
+                    default
+                );
+                MemberLease other = await GroupTests.JoinedAsync(elsewhere.Groups, "b");
+                MemberLease? member = change is Change.Joining or Change.KeyedJoining
+                    ? null
+                    : await GroupTests.JoinedAsync(elsewhere.Groups, "a", "1");
+                PartitionHold[] revoked = change < Change.WorkGivenBack ? [] : await RevokedAsync(elsewhere.Groups, member!, other);
+
+                Func<Task?, Task> lose = Losses.Arrange(instance, loss);
+                Task<string> call = CallAsync(instance.Groups, change, member?.LeaseId ?? "", revoked, key);
+                await lose(null);
+                string answer = await Eventually.CompletesAsync("the call is answered", call);
+
+                Assert.Equal("done", answer);
+                GroupState state = await elsewhere.Groups.GetAsync("g", new GroupCondition(), default);
+                string seen = string.Join(' ', state.Members.Select(one => $"{one.Member}{Encoding.UTF8.GetString(one.Data.Span)}"));
+                Assert.Equal(
+                    change switch
+                    {
+                        Change.Leaving or Change.KeyedLeaving => "bnull",
+                        Change.FirstWork or Change.WorkGivenBack or Change.KeyedWorkGivenBack => "a1 bnull",
+                        _ => "a2 bnull",
+                    },
+                    seen
+                );
+                if (change >= Change.FirstWork)
+                {
+                    int free = change == Change.FirstWork ? 0 : 2;
+                    Assert.Equal(free, (await AssignedAsync(elsewhere.Groups, other.LeaseId, [])).Held.Count);
+                }
+            }
+        );
 
     /// <summary>Has the first member take all, and then hear that another one wants its part.</summary>
     private static async Task<PartitionHold[]> RevokedAsync(Groups groups, MemberLease member, MemberLease other)
@@ -74,16 +84,45 @@ public sealed class EveryGroupUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
         return [.. (await AssignedAsync(groups, member.LeaseId, [])).Revoked];
     }
 
-    private static async Task<AssignmentResult.Assigned> AssignedAsync(Groups groups, string leaseId, PartitionHold[] released, KeyedRequest? key = null) =>
+    private static async Task<AssignmentResult.Assigned> AssignedAsync(
+        Groups groups,
+        string leaseId,
+        PartitionHold[] released,
+        KeyedRequest? key = null
+    ) =>
         Assert.IsType<AssignmentResult.Assigned>(
-            await groups.AssignAsync("g", leaseId, new AssignmentOptions { Partitions = 4, Released = released, Key = key }, default));
+            await groups.AssignAsync(
+                "g",
+                leaseId,
+                new AssignmentOptions
+                {
+                    Partitions = 4,
+                    Released = released,
+                    Key = key,
+                },
+                default
+            )
+        );
 
     private static async Task<string> CallAsync(Groups groups, Change change, string leaseId, PartitionHold[] revoked, KeyedRequest? key)
     {
         switch (change)
         {
             case Change.Joining or Change.KeyedJoining or Change.JoiningAgain:
-                return await groups.JoinAsync("g", new JoinOptions { Member = "a", Data = "2"u8.ToArray(), Key = key }, default) is null ? "refused" : "done";
+                return
+                    await groups.JoinAsync(
+                        "g",
+                        new JoinOptions
+                        {
+                            Member = "a",
+                            Data = "2"u8.ToArray(),
+                            Key = key,
+                        },
+                        default
+                    )
+                        is null
+                    ? "refused"
+                    : "done";
             case Change.NewData or Change.KeyedNewData:
                 return await groups.RenewAsync("g", leaseId, null, "2"u8.ToArray(), key, default) is null ? "refused" : "done";
             case Change.Leaving or Change.KeyedLeaving:

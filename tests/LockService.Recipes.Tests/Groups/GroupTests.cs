@@ -29,7 +29,10 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         Assert.True(await one.LeaveAsync("g", a.LeaseId, null));
         GroupState left = await StateAsync(two);
 
-        Assert.Equal([("a", "null", 1), ("b", "{\"at\":1}", 3)], both.Members.Select(member => (member.Member, Text(member), member.Weight)));
+        Assert.Equal(
+            [("a", "null", 1), ("b", "{\"at\":1}", 3)],
+            both.Members.Select(member => (member.Member, Text(member), member.Weight))
+        );
         Assert.All(both.Members, member => Assert.InRange(member.Remaining, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30)));
         Assert.Equal((TimeSpan.FromSeconds(45), b.FencingToken, "b"), (renewed!.Ttl, renewed.FencingToken, renewed.Member));
         Assert.Equal("[2]", Text(changed.Members[1]));
@@ -58,7 +61,10 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         Assert.NotNull(await one.RenewAsync("g", after.LeaseId, null, null, null, default));
         Assert.Equal("2", Text(Assert.Single((await StateAsync(one)).Members)));
         Assert.True(after.FencingToken > before.FencingToken && after.Generation > before.Generation, "numbers rise");
-        Assert.Equal(LockEventType.Broken, Assert.Single(await Eventually.CompletesAsync("the former self is told", ofLease.ReadAsync(s_long, default))).Type);
+        Assert.Equal(
+            LockEventType.Broken,
+            Assert.Single(await Eventually.CompletesAsync("the former self is told", ofLease.ReadAsync(s_long, default))).Type
+        );
         await two.LeaveAsync("g", after.LeaseId, null);
         Assert.Equal([(GroupEventType.Updated, "a", "2"), (GroupEventType.Left, "a", "2")], await ReadAsync(events, 2));
     }
@@ -82,45 +88,58 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public Task A_member_that_does_not_renew_expires_and_leaves_nothing_behind() => Scenario.PlayAsync(async site =>
-    {
-        Groups groups = site.Start().Groups;
-        using Subscription<GroupEvent> events = await groups.ListenAsync("g", null, default);
-        Assert.Empty(Assert.Single(await events.ReadAsync(s_long, default)).State!.Members);
+    public Task A_member_that_does_not_renew_expires_and_leaves_nothing_behind() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Groups groups = site.Start().Groups;
+            using Subscription<GroupEvent> events = await groups.ListenAsync("g", null, default);
+            Assert.Empty(Assert.Single(await events.ReadAsync(s_long, default)).State!.Members);
 
-        await JoinedAsync(groups, "a", ttl: TimeSpan.FromSeconds(5));
+            await JoinedAsync(groups, "a", ttl: TimeSpan.FromSeconds(5));
 
-        Assert.Equal([(GroupEventType.Joined, "a", "null"), (GroupEventType.Expired, "a", "null")], await ReadAsync(events, 2));
-        await Eventually.TrueAsync("the group is forgotten", async () => await site.Observer.ExistsAsync("/lockservice/groups/g") is null);
-    });
+            Assert.Equal([(GroupEventType.Joined, "a", "null"), (GroupEventType.Expired, "a", "null")], await ReadAsync(events, 2));
+            await Eventually.TrueAsync("the group is forgotten", async () =>
+                await site.Observer.ExistsAsync("/lockservice/groups/g") is null
+            );
+        });
 
     [Fact]
-    public Task Generations_never_fall_and_who_saw_nobody_is_told_of_the_next_member_although_the_group_was_forgotten() => Scenario.PlayAsync(async site =>
-    {
-        Groups groups = site.Start().Groups;
-        Task<GroupState> first = groups.GetAsync("g", new GroupCondition(After: 0, Wait: s_long), default);
-        MemberLease a = await JoinedAsync(groups, "a");
-        Assert.Single((await Eventually.CompletesAsync("the first member is told", first)).Members);
-        Task<GroupState> leaving = groups.GetAsync("g", new GroupCondition(After: a.Generation, Wait: s_long), default);
-        await groups.LeaveAsync("g", a.LeaseId, null);
-        GroupState empty = await Eventually.CompletesAsync("the end is told", leaving);
-        await Eventually.TrueAsync("the group is forgotten", async () => await site.Observer.ExistsAsync("/lockservice/groups/g") is null);
-        await groups.JoinAsync("other", new JoinOptions { Member = "x" }, default);
+    public Task Generations_never_fall_and_who_saw_nobody_is_told_of_the_next_member_although_the_group_was_forgotten() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Groups groups = site.Start().Groups;
+            Task<GroupState> first = groups.GetAsync("g", new GroupCondition(After: 0, Wait: s_long), default);
+            MemberLease a = await JoinedAsync(groups, "a");
+            Assert.Single((await Eventually.CompletesAsync("the first member is told", first)).Members);
+            Task<GroupState> leaving = groups.GetAsync("g", new GroupCondition(After: a.Generation, Wait: s_long), default);
+            await groups.LeaveAsync("g", a.LeaseId, null);
+            GroupState empty = await Eventually.CompletesAsync("the end is told", leaving);
+            await Eventually.TrueAsync("the group is forgotten", async () =>
+                await site.Observer.ExistsAsync("/lockservice/groups/g") is null
+            );
+            await groups.JoinAsync("other", new JoinOptions { Member = "x" }, default);
 
-        GroupState forgotten = await StateAsync(groups);
-        TimeSpan asked = site.Now;
-        GroupState unchanged = await groups.GetAsync("g", new GroupCondition(After: empty.Generation, Wait: TimeSpan.FromMilliseconds(300)), default);
-        site.AssertTook(asked, TimeSpan.FromMilliseconds(300));
-        GroupState late = await groups.GetAsync("g", new GroupCondition(After: a.Generation, Wait: s_long), default);
-        Task<GroupState> next = groups.GetAsync("g", new GroupCondition(After: forgotten.Generation, Wait: s_long), default);
-        MemberLease b = await JoinedAsync(groups, "b");
+            GroupState forgotten = await StateAsync(groups);
+            TimeSpan asked = site.Now;
+            GroupState unchanged = await groups.GetAsync(
+                "g",
+                new GroupCondition(After: empty.Generation, Wait: TimeSpan.FromMilliseconds(300)),
+                default
+            );
+            site.AssertTook(asked, TimeSpan.FromMilliseconds(300));
+            GroupState late = await groups.GetAsync("g", new GroupCondition(After: a.Generation, Wait: s_long), default);
+            Task<GroupState> next = groups.GetAsync("g", new GroupCondition(After: forgotten.Generation, Wait: s_long), default);
+            MemberLease b = await JoinedAsync(groups, "b");
 
-        Assert.Empty(empty.Members);
-        Assert.True(a.Generation < empty.Generation && empty.Generation < forgotten.Generation && forgotten.Generation < b.Generation, "generations rise");
-        Assert.Equal(forgotten.Generation, unchanged.Generation);
-        Assert.Empty(late.Members);
-        Assert.Equal(b.Generation, (await Eventually.CompletesAsync("the next member is told", next)).Generation);
-    });
+            Assert.Empty(empty.Members);
+            Assert.True(
+                a.Generation < empty.Generation && empty.Generation < forgotten.Generation && forgotten.Generation < b.Generation,
+                "generations rise"
+            );
+            Assert.Equal(forgotten.Generation, unchanged.Generation);
+            Assert.Empty(late.Members);
+            Assert.Equal(b.Generation, (await Eventually.CompletesAsync("the next member is told", next)).Generation);
+        });
 
     [Fact]
     public async Task So_many_members_are_waited_for()
@@ -130,7 +149,10 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         await JoinedAsync(one, "a");
         Task<GroupState> three = two.GetAsync("g", new GroupCondition(Members: 3, Wait: s_long), default);
         await JoinedAsync(one, "b");
-        Assert.Equal(2, (await two.GetAsync("g", new GroupCondition(Members: 3, Wait: TimeSpan.FromMilliseconds(200)), default)).Members.Count);
+        Assert.Equal(
+            2,
+            (await two.GetAsync("g", new GroupCondition(Members: 3, Wait: TimeSpan.FromMilliseconds(200)), default)).Members.Count
+        );
         Assert.False(three.IsCompleted);
 
         await JoinedAsync(one, "c");
@@ -145,12 +167,17 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
 
         GroupState[] seen = await Eventually.CompletesAsync(
             "all are there",
-            Task.WhenAll(Enumerable.Range(0, 500).Select(async i =>
-            {
-                await JoinedAsync(all[i % 2], $"member-{i:d3}", $"{i}", ttl: TimeSpan.FromMinutes(10));
-                return await all[i % 2].GetAsync("g", new GroupCondition(Members: 500, Wait: TimeSpan.FromMinutes(5)), default);
-            })),
-            TimeSpan.FromMinutes(3));
+            Task.WhenAll(
+                Enumerable
+                    .Range(0, 500)
+                    .Select(async i =>
+                    {
+                        await JoinedAsync(all[i % 2], $"member-{i:d3}", $"{i}", ttl: TimeSpan.FromMinutes(10));
+                        return await all[i % 2].GetAsync("g", new GroupCondition(Members: 500, Wait: TimeSpan.FromMinutes(5)), default);
+                    })
+            ),
+            TimeSpan.FromMinutes(3)
+        );
 
         Assert.All(seen, state => Assert.Equal(500, state.Members.Count));
         Assert.Equal(Enumerable.Range(0, 500).Select(i => $"{i}"), seen[0].Members.Select(Text));
@@ -194,9 +221,30 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         Assert.Equal(("g", null), (page.Items[0].Name, page.Next));
     }
 
-    internal static async Task<MemberLease> JoinedAsync(Groups groups, string member, string data = "null", int weight = 1, TimeSpan? ttl = null) =>
-        (await Eventually.CompletesAsync($"{member} joins", groups.JoinAsync(
-            "g", new JoinOptions { Member = member, Data = Encoding.UTF8.GetBytes(data), Weight = weight, Ttl = ttl ?? TimeSpan.FromSeconds(30) }, default), s_long))!;
+    internal static async Task<MemberLease> JoinedAsync(
+        Groups groups,
+        string member,
+        string data = "null",
+        int weight = 1,
+        TimeSpan? ttl = null
+    ) =>
+        (
+            await Eventually.CompletesAsync(
+                $"{member} joins",
+                groups.JoinAsync(
+                    "g",
+                    new JoinOptions
+                    {
+                        Member = member,
+                        Data = Encoding.UTF8.GetBytes(data),
+                        Weight = weight,
+                        Ttl = ttl ?? TimeSpan.FromSeconds(30),
+                    },
+                    default
+                ),
+                s_long
+            )
+        )!;
 
     private static Task<GroupState> StateAsync(Groups groups) => groups.GetAsync("g", new GroupCondition(), default);
 
@@ -205,8 +253,11 @@ public sealed class GroupTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKe
         var read = new List<(GroupEventType, string?, string)>();
         while (read.Count < count)
         {
-            read.AddRange((await Eventually.CompletesAsync("there are more events", events.ReadAsync(s_long, default)))
-                .Select(one => (one.Type, one.Member, Encoding.UTF8.GetString(one.Data.Span))));
+            read.AddRange(
+                (await Eventually.CompletesAsync("there are more events", events.ReadAsync(s_long, default))).Select(one =>
+                    (one.Type, one.Member, Encoding.UTF8.GetString(one.Data.Span))
+                )
+            );
         }
 
         return read;

@@ -52,7 +52,10 @@ public sealed class PartitionAssignmentTests
             Assert.All(settled.Shares, share =>
             {
                 Assert.Empty(share.Revoked);
-                Assert.True(Math.Abs(share.Held.Count - ((double)work.Partitions * share.Weight / weights)) < 1, $"seed {seed}: {share.Held.Count} of {work.Partitions}");
+                Assert.True(
+                    Math.Abs(share.Held.Count - ((double)work.Partitions * share.Weight / weights)) < 1,
+                    $"seed {seed}: {share.Held.Count} of {work.Partitions}"
+                );
             });
         }
     }
@@ -77,7 +80,9 @@ public sealed class PartitionAssignmentTests
         Assert.Equal(with.Count(one => one.Value == "m0"), with.Count(one => without[one.Key] != one.Value));
 
         Dictionary<int, string> Owners() =>
-            work.PartitionAssignment.Shares.SelectMany(share => share.Held.Select(hold => (hold.Partition, share.Member))).ToDictionary(one => one.Partition, one => one.Member);
+            work
+                .PartitionAssignment.Shares.SelectMany(share => share.Held.Select(hold => (hold.Partition, share.Member)))
+                .ToDictionary(one => one.Partition, one => one.Member);
 
         void Settle(IEnumerable<string> present)
         {
@@ -104,7 +109,10 @@ public sealed class PartitionAssignmentTests
             work.Ask([$"visitor{i}"], sendsBack: true);
             work.Ask(["a", "b", "c", "d"], sendsBack: i % 2 == 0);
 
-            Assert.True(work.PartitionAssignment.Shares.Where(share => share.Member.Length == 1).Sum(share => share.Held.Count) >= 70, "they stand still");
+            Assert.True(
+                work.PartitionAssignment.Shares.Where(share => share.Member.Length == 1).Sum(share => share.Held.Count) >= 70,
+                "they stand still"
+            );
         }
     }
 
@@ -120,7 +128,8 @@ public sealed class PartitionAssignmentTests
         Assert.Equal(5, read.Partitions);
         Assert.Equal(work.PartitionAssignment.Shares.Select(Describe), read.Shares.Select(Describe));
 
-        static string Describe(Share share) => $"{share.Member} {share.Lease} {share.Weight}: {string.Join(' ', share.Held)} | {string.Join(' ', share.Revoked)}";
+        static string Describe(Share share) =>
+            $"{share.Member} {share.Lease} {share.Weight}: {string.Join(' ', share.Held)} | {string.Join(' ', share.Revoked)}";
     }
 
     /// <summary>A group whose members ask, and what must hold after every step.</summary>
@@ -163,14 +172,25 @@ public sealed class PartitionAssignmentTests
             PartitionAssignment before = PartitionAssignment;
             _zxid += 2;
             PartitionAssignment = before.Serve(
-                [.. callers.Select(caller => (NewShare(caller), sendsBack ? before.Find(Lease(caller))?.Share.Revoked ?? s_nothing : s_nothing))], member => Members.Contains(member), _zxid);
+                [
+                    .. callers.Select(caller =>
+                        (NewShare(caller), sendsBack ? before.Find(Lease(caller))?.Share.Revoked ?? s_nothing : s_nothing)
+                    ),
+                ],
+                member => Members.Contains(member),
+                _zxid
+            );
             Check(before, callers);
         }
 
         private void Check(PartitionAssignment before, string[] callers)
         {
             (int Partition, string Lease, long Token)[] holds =
-                [.. PartitionAssignment.Shares.SelectMany(share => share.Held.Concat(share.Revoked).Select(hold => (hold.Partition, share.Lease, hold.FencingToken)))];
+            [
+                .. PartitionAssignment.Shares.SelectMany(share =>
+                    share.Held.Concat(share.Revoked).Select(hold => (hold.Partition, share.Lease, hold.FencingToken))
+                ),
+            ];
             Assert.Distinct(holds.Select(hold => hold.Partition));
             foreach ((int partition, string lease, long token) in holds)
             {
@@ -184,11 +204,18 @@ public sealed class PartitionAssignmentTests
             }
 
             // Nobody is given what it has not asked for, and nothing is taken from a member that is there.
-            Assert.All(
-                before.Shares.Where(share => Members.Contains(share.Member) && !callers.Contains(share.Member)), share => Assert.Contains(share, PartitionAssignment.Shares));
+            Assert.All(before.Shares.Where(share => Members.Contains(share.Member) && !callers.Contains(share.Member)), share =>
+                Assert.Contains(share, PartitionAssignment.Shares)
+            );
         }
 
-        private Share NewShare(string member) => new() { Member = member, Lease = Lease(member), Weight = 1 + (member.Length % 3) };
+        private Share NewShare(string member) =>
+            new()
+            {
+                Member = member,
+                Lease = Lease(member),
+                Weight = 1 + (member.Length % 3),
+            };
 
         private string Lease(string member) => $"{member}/{_lives.GetValueOrDefault(member)}";
     }

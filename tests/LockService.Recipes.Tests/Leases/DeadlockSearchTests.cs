@@ -14,7 +14,10 @@ public sealed class DeadlockSearchTests
         {
             var random = new Random(seed);
             int owners = random.Next(2, 9);
-            (int From, int To)[] waits = [.. Enumerable.Range(0, random.Next(1, 12)).Select(_ => (random.Next(owners), random.Next(owners)))];
+            (int From, int To)[] waits =
+            [
+                .. Enumerable.Range(0, random.Next(1, 12)).Select(_ => (random.Next(owners), random.Next(owners))),
+            ];
             var deadlocks = new DeadlockSearch(waits.Select(wait => Edge(wait.From, wait.To)));
             bool[] caught = [.. Enumerable.Range(0, owners).Select(owner => IsCaught(owner, waits))];
 
@@ -24,7 +27,10 @@ public sealed class DeadlockSearchTests
             withDeadlock += found.Count > 0 ? 1 : 0;
             foreach (IReadOnlyList<WaitEdge> deadlock in found)
             {
-                Assert.Equal(deadlock.Select(edge => edge.Wait.Blocker), deadlock.Skip(1).Append(deadlock[0]).Select(edge => edge.Wait.Waiter));
+                Assert.Equal(
+                    deadlock.Select(edge => edge.Wait.Blocker),
+                    deadlock.Skip(1).Append(deadlock[0]).Select(edge => edge.Wait.Waiter)
+                );
             }
 
             for (int owner = 0; owner < owners; owner++)
@@ -56,10 +62,10 @@ public sealed class DeadlockSearchTests
         {
             before = reached.Count;
             reached.UnionWith([.. waits.Where(wait => reached.Contains(wait.From) && wait.From != owner).Select(wait => wait.To)]);
-        }
-        while (reached.Count > before);
+        } while (reached.Count > before);
         return reached.Contains(owner);
     }
 
-    private static WaitEdge Edge(int from, int to) => new("lock", "waiter", "holder", new LockWait("lock", $"{from}", $"{to}", true, TimeSpan.Zero));
+    private static WaitEdge Edge(int from, int to) =>
+        new("lock", "waiter", "holder", new LockWait("lock", $"{from}", $"{to}", true, TimeSpan.Zero));
 }

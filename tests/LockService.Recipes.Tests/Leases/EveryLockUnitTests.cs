@@ -40,11 +40,14 @@ public sealed class EveryLockUnitTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
     [Theory]
     [MemberData(nameof(All))]
-    public Task Its_effect_is_there_exactly_once(Change change) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await HappensOnceAsync(instance, change, loss, () => Losses.Arrange(instance, loss));
-    });
+    public Task Its_effect_is_there_exactly_once(Change change) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await HappensOnceAsync(instance, change, loss, () => Losses.Arrange(instance, loss));
+            }
+        );
 
     /// <summary>Both what was done and what was not, when the session goes on with another server. The places in the queue go along.</summary>
     [Fact]
@@ -52,29 +55,32 @@ public sealed class EveryLockUnitTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
     [Theory]
     [MemberData(nameof(All))]
-    public Task Of_two_instances_on_one_lock_each_has_its_effect_exactly_once(Change change) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        Scene scene = await PrepareAsync(one, change);
-        await two.CommitAsync(new AtomicWrite("/").Check("/", -1));
-        Func<Task?, Task> lose = Losses.Arrange(one, loss);
+    public Task Of_two_instances_on_one_lock_each_has_its_effect_exactly_once(Change change) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
+                Scene scene = await PrepareAsync(one, change);
+                await two.CommitAsync(new AtomicWrite("/").Check("/", -1));
+                Func<Task?, Task> lose = Losses.Arrange(one, loss);
 
-        Task<string> first = CallAsync(one, change, scene);
-        Task<string> second = CallAsync(two, change, scene);
-        await lose(first);
-        string[] answers = await Eventually.CompletesAsync("the calls are answered", Task.WhenAll(first, second));
-        string? waiter = scene.Waiter is null ? null : await Eventually.CompletesAsync("the waiter is answered", scene.Waiter);
+                Task<string> first = CallAsync(one, change, scene);
+                Task<string> second = CallAsync(two, change, scene);
+                await lose(first);
+                string[] answers = await Eventually.CompletesAsync("the calls are answered", Task.WhenAll(first, second));
+                string? waiter = scene.Waiter is null ? null : await Eventually.CompletesAsync("the waiter is answered", scene.Waiter);
 
-        AssertTwoAnswers(change, scene, answers);
-        if (waiter is not null)
-        {
-            Assert.True(IsGrant(waiter) || (waiter == Unavailable && loss.EndsSession()), waiter);
-        }
+                AssertTwoAnswers(change, scene, answers);
+                if (waiter is not null)
+                {
+                    Assert.True(IsGrant(waiter) || (waiter == Unavailable && loss.EndsSession()), waiter);
+                }
 
-        await AssertHeldAsync(one, [.. answers, waiter]);
-        await AssertRenewedAsync(one, change, times: 2);
-    });
+                await AssertHeldAsync(one, [.. answers, waiter]);
+                await AssertRenewedAsync(one, change, times: 2);
+            }
+        );
 
     private static async Task HappensOnceAsync(TestInstance instance, Change change, Loss loss, Func<Func<Task?, Task>> arrange)
     {
@@ -135,7 +141,11 @@ public sealed class EveryLockUnitTests(ZooKeeperFixture zookeeper) : IClassFixtu
     /// <summary>Enters the queue, and returns when the waiter is there.</summary>
     private static async Task<Task<string>> WaitAsync(TestInstance instance, Change change, string key)
     {
-        AcquireOptions options = s_try with { Wait = TimeSpan.FromMinutes(5), Key = change == Change.KeyedHandOver ? Key(key + " of the waiter") : null };
+        AcquireOptions options = s_try with
+        {
+            Wait = TimeSpan.FromMinutes(5),
+            Key = change == Change.KeyedHandOver ? Key(key + " of the waiter") : null,
+        };
         Task<string> waiter = GrantAsync(instance.Locks.AcquireAsync("l", options, s_never));
         await instance.Direct.QueueIsAsync("l", 2);
         return waiter;

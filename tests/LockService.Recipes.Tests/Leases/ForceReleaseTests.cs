@@ -79,8 +79,11 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task All_who_share_a_lock_are_broken_in_one_transaction()
     {
         Locks locks = _instances.Start().Locks;
-        LockGrant[] held = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ =>
-            Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default))));
+        LockGrant[] held = await Task.WhenAll(
+            Enumerable
+                .Range(0, 20)
+                .Select(_ => Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)))
+        );
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(5) }, default);
         await _instances.QueueIsAsync("report", 21);
 
@@ -128,7 +131,9 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task A_break_whose_answer_is_lost_is_done_once(RequestKind kind, bool keyed)
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
-        LockGrant held = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(1) }, default));
+        LockGrant held = await Instances.GrantedAsync(
+            instance.Locks.AcquireAsync("report", s_try with { LockDelay = TimeSpan.FromMinutes(1) }, default)
+        );
         Task struck = instance.Proxy.DropNextReply(kind);
 
         await instance.Locks.ForceReleaseAsync("report", s_break with { Key = keyed ? IdempotentRequestsTests.Request("k") : null });
@@ -145,14 +150,21 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Locks locks = _instances.Start().Locks;
         Locks other = _instances.Start().Locks;
         using var stop = new CancellationTokenSource();
-        Task[] users = [.. Enumerable.Range(0, 4).Select(_ => Task.Run(async () =>
-        {
-            while (!stop.IsCancellationRequested)
-            {
-                LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_wait, default));
-                await locks.ReleaseAsync("report", grant.LeaseId);
-            }
-        }))];
+        Task[] users =
+        [
+            .. Enumerable
+                .Range(0, 4)
+                .Select(_ =>
+                    Task.Run(async () =>
+                    {
+                        while (!stop.IsCancellationRequested)
+                        {
+                            LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_wait, default));
+                            await locks.ReleaseAsync("report", grant.LeaseId);
+                        }
+                    })
+                ),
+        ];
 
         for (int i = 0; i < 20; i++)
         {
@@ -168,15 +180,28 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task Who_broke_whom_and_why_is_logged_in_one_line_without_lease_ids()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
-        LockGrant held = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Owner = "billing\r\n7" }, default));
+        LockGrant held = await Instances.GrantedAsync(
+            instance.Locks.AcquireAsync("report", s_try with { Owner = "billing\r\n7" }, default)
+        );
 
-        await instance.Locks.ForceReleaseAsync("report", new ForceReleaseOptions { Caller = "10.0.0.1", Reason = "stuck\nsince\u0085noon" });
+        await instance.Locks.ForceReleaseAsync(
+            "report",
+            new ForceReleaseOptions { Caller = "10.0.0.1", Reason = "stuck\nsince\u0085noon" }
+        );
 
         (LogLevel level, string line) = Assert.Single(instance.LockLog.Lines);
         Assert.Equal(LogLevel.Warning, level);
         Assert.All(
-            (string[])["'report'", "10.0.0.1", @"stuck\u000asince\u0085noon", @"'billing\u000d\u000a7' (exclusive, token", $"{held.FencingToken}"],
-            part => Assert.Contains(part, line, StringComparison.Ordinal));
+            (string[])
+                [
+                    "'report'",
+                    "10.0.0.1",
+                    @"stuck\u000asince\u0085noon",
+                    @"'billing\u000d\u000a7' (exclusive, token",
+                    $"{held.FencingToken}",
+                ],
+            part => Assert.Contains(part, line, StringComparison.Ordinal)
+        );
         Assert.DoesNotContain('\n', line);
         Assert.DoesNotContain(held.LeaseId[..20], line, StringComparison.Ordinal);
     }
@@ -188,8 +213,13 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         // Each looks at all before it: all at once, the last ones would wait for longer than a request may take.
         foreach (int[] some in Enumerable.Range(0, 1_100).Chunk(100))
         {
-            await Task.WhenAll(some.Select(_ =>
-                Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared, Ttl = TimeSpan.FromMinutes(10) }, default))));
+            await Task.WhenAll(
+                some.Select(_ =>
+                    Instances.GrantedAsync(
+                        locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared, Ttl = TimeSpan.FromMinutes(10) }, default)
+                    )
+                )
+            );
         }
 
         await locks.ForceReleaseAsync("report", s_break with { Key = IdempotentRequestsTests.Request("k") });

@@ -43,25 +43,26 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
     [Theory]
     [InlineData(45, true)]
     [InlineData(55, false)]
-    public Task L1_a_renewal_whose_answer_took_more_than_half_of_the_lease_is_no_success(int percent, bool succeeds) => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Coordination instance = site.Start(network: network);
-        LockGrant held = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
-        var ttl = TimeSpan.FromSeconds(2);
-        network.Stall(ttl * percent / 100, ProxyDirections.ToClient);
-
-        Task<LockGrant?> renewing = instance.Locks.RenewAsync("report", held.LeaseId, ttl, default);
-
-        if (succeeds)
+    public Task L1_a_renewal_whose_answer_took_more_than_half_of_the_lease_is_no_success(int percent, bool succeeds) =>
+        Scenario.PlayAsync(async site =>
         {
-            Assert.NotNull(await renewing);
-        }
-        else
-        {
-            await Assert.ThrowsAsync<EffectUnknownException>(() => renewing);
-        }
-    });
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            LockGrant held = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try, default));
+            var ttl = TimeSpan.FromSeconds(2);
+            network.Stall(ttl * percent / 100, ProxyDirections.ToClient);
+
+            Task<LockGrant?> renewing = instance.Locks.RenewAsync("report", held.LeaseId, ttl, default);
+
+            if (succeeds)
+            {
+                Assert.NotNull(await renewing);
+            }
+            else
+            {
+                await Assert.ThrowsAsync<EffectUnknownException>(() => renewing);
+            }
+        });
 
     [Fact]
     public async Task L1_the_time_that_was_waited_never_makes_a_deadline_later_than_the_lease()
@@ -82,19 +83,20 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
     }
 
     [Fact]
-    public Task L1_what_ZooKeepers_answer_takes_is_not_told_as_waited() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Locks locks = site.Start(network: network).Locks;
-        LockGrant before = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
-        await locks.ReleaseAsync("report", before.LeaseId);
-        network.Stall(TimeSpan.FromSeconds(1), ProxyDirections.ToClient);
+    public Task L1_what_ZooKeepers_answer_takes_is_not_told_as_waited() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Locks locks = site.Start(network: network).Locks;
+            LockGrant before = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            await locks.ReleaseAsync("report", before.LeaseId);
+            network.Stall(TimeSpan.FromSeconds(1), ProxyDirections.ToClient);
 
-        LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
 
-        // The lease has begun by then: the client's deadline, which counts what was waited, would be later than its end.
-        Assert.InRange(grant.Waited, TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
-    });
+            // The lease has begun by then: the client's deadline, which counts what was waited, would be later than its end.
+            Assert.InRange(grant.Waited, TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
+        });
 
     [Fact]
     public async Task L2_a_lease_outlives_the_session_and_the_instance_that_granted_it()
@@ -111,49 +113,56 @@ public sealed class LeaseHazardTests(ZooKeeperFixture zooKeeper) : IClassFixture
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
-    public Task L7_a_wall_clock_that_jumps_neither_ends_a_lease_nor_keeps_it(int hours) => Scenario.PlayAsync(async site =>
-    {
-        var clock = new JumpingClock(site.Clock);
-        await using var instance = new Coordination(site.Options(), clock, NullLoggerFactory.Instance);
-        var ttl = TimeSpan.FromSeconds(2);
-        LockGrant held = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
-
-        clock.Jump(TimeSpan.FromHours(hours));
-
-        for (int i = 0; i < 5; i++)
+    public Task L7_a_wall_clock_that_jumps_neither_ends_a_lease_nor_keeps_it(int hours) =>
+        Scenario.PlayAsync(async site =>
         {
-            await site.PassAsync(ttl * 0.95);
-            Assert.NotNull(await instance.Locks.RenewAsync("report", held.LeaseId, null, default));
-        }
+            var clock = new JumpingClock(site.Clock);
+            await using var instance = new Coordination(site.Options(), clock, NullLoggerFactory.Instance);
+            var ttl = TimeSpan.FromSeconds(2);
+            LockGrant held = await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
 
-        TimeSpan renewed = site.Now;
-        Assert.Equal(held.FencingToken, Assert.Single((await instance.Locks.GetAsync("report", default)).Holders).FencingToken);
-        await site.Observer.QueueIsAsync("report", 0);
-        site.AssertTook(renewed, ttl);
-    });
+            clock.Jump(TimeSpan.FromHours(hours));
+
+            for (int i = 0; i < 5; i++)
+            {
+                await site.PassAsync(ttl * 0.95);
+                Assert.NotNull(await instance.Locks.RenewAsync("report", held.LeaseId, null, default));
+            }
+
+            TimeSpan renewed = site.Now;
+            Assert.Equal(held.FencingToken, Assert.Single((await instance.Locks.GetAsync("report", default)).Holders).FencingToken);
+            await site.Observer.QueueIsAsync("report", 0);
+            site.AssertTook(renewed, ttl);
+        });
 
     [Fact]
-    public Task L9_of_several_instances_that_time_a_lease_all_end_it_once() => Scenario.PlayAsync(async site =>
-    {
-        Coordination[] instances = [.. Enumerable.Range(0, 3).Select(_ => site.Start())];
-        LockGrant held = await Instances.GrantedAsync(instances[0].Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1) }, default));
-        using Subscription<LockEvent> events = await instances[0].Locks.ListenAsync("report", null, default);
-        Assert.Equal(LockEventType.Resync, Assert.Single(await events.ReadAsync(TimeSpan.FromMinutes(1), default)).Type);
-        Task<AcquireResult>[] waiting = [.. instances.Select(instance => instance.Locks.AcquireAsync("report", s_wait, default))];
-
-        LockGrant next = await Instances.GrantedAsync(Task.WhenAny(waiting).Unwrap());
-
-        Assert.True(next.FencingToken > held.FencingToken);
-        var ends = new List<LockEvent>();
-        while (!ends.Exists(end => end.FencingToken == held.FencingToken))
+    public Task L9_of_several_instances_that_time_a_lease_all_end_it_once() =>
+        Scenario.PlayAsync(async site =>
         {
-            IReadOnlyList<LockEvent> told = await Eventually.CompletesAsync("the end is told", events.ReadAsync(TimeSpan.FromMinutes(1), default));
-            ends.AddRange(told.Where(one => one.Type is LockEventType.Expired or LockEventType.Released));
-        }
+            Coordination[] instances = [.. Enumerable.Range(0, 3).Select(_ => site.Start())];
+            LockGrant held = await Instances.GrantedAsync(
+                instances[0].Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1) }, default)
+            );
+            using Subscription<LockEvent> events = await instances[0].Locks.ListenAsync("report", null, default);
+            Assert.Equal(LockEventType.Resync, Assert.Single(await events.ReadAsync(TimeSpan.FromMinutes(1), default)).Type);
+            Task<AcquireResult>[] waiting = [.. instances.Select(instance => instance.Locks.AcquireAsync("report", s_wait, default))];
 
-        Assert.Equal(LockEventType.Expired, Assert.Single(ends).Type);
-        Assert.Equal(2, waiting.Count(waiter => !waiter.IsCompleted));
-    });
+            LockGrant next = await Instances.GrantedAsync(Task.WhenAny(waiting).Unwrap());
+
+            Assert.True(next.FencingToken > held.FencingToken);
+            var ends = new List<LockEvent>();
+            while (!ends.Exists(end => end.FencingToken == held.FencingToken))
+            {
+                IReadOnlyList<LockEvent> told = await Eventually.CompletesAsync(
+                    "the end is told",
+                    events.ReadAsync(TimeSpan.FromMinutes(1), default)
+                );
+                ends.AddRange(told.Where(one => one.Type is LockEventType.Expired or LockEventType.Released));
+            }
+
+            Assert.Equal(LockEventType.Expired, Assert.Single(ends).Type);
+            Assert.Equal(2, waiting.Count(waiter => !waiter.IsCompleted));
+        });
 
     [Fact]
     public async Task F7_a_fencing_token_is_no_key_to_a_lease()

@@ -37,7 +37,11 @@ public sealed class LeaseQueueTests
     [Fact]
     public void One_who_waits_for_several_locks_is_called_and_keeps_out_whom_it_would_keep_out_as_a_holder()
     {
-        LeaseQueue queue = LeaseQueue.Empty.Enter(Newcomer("joint", 0) with { IsJoint = true }).Advance().Enter(Newcomer("late", -1)).Advance();
+        LeaseQueue queue = LeaseQueue
+            .Empty.Enter(Newcomer("joint", 0) with { IsJoint = true })
+            .Advance()
+            .Enter(Newcomer("late", -1))
+            .Advance();
 
         Assert.Empty(queue.Holders);
         Assert.True(queue.IsReadyFor("joint"));
@@ -99,7 +103,9 @@ public sealed class LeaseQueueTests
         for (int i = 0; i < 25; i++)
         {
             // There are always two of them.
-            queue = queue.Enter(Newcomer($"high {2 * i}", 0) with { Priority = 1 + (i % 9) }).Enter(Newcomer($"high {(2 * i) + 1}", 0) with { Priority = 9 });
+            queue = queue
+                .Enter(Newcomer($"high {2 * i}", 0) with { Priority = 1 + (i % 9) })
+                .Enter(Newcomer($"high {(2 * i) + 1}", 0) with { Priority = 9 });
             queue = queue.End(new Ending(queue.Holders[0].Node)).Advance();
             queue = queue.IsReadyFor("long") ? queue.Take("long") : queue;
             served.Add(Assert.Single(queue.Holders).Node);
@@ -112,7 +118,11 @@ public sealed class LeaseQueueTests
     [Fact]
     public void Several_turns_of_one_write_count_one_by_one()
     {
-        LeaseQueue queue = LeaseQueue.Empty.SetLimit(new PermitLimit(12, Members: null, IsSet: true)).Enter(Newcomer("all", 12)).Advance().Enter(Newcomer("low", 1));
+        LeaseQueue queue = LeaseQueue
+            .Empty.SetLimit(new PermitLimit(12, Members: null, IsSet: true))
+            .Enter(Newcomer("all", 12))
+            .Advance()
+            .Enter(Newcomer("low", 1));
         queue = Enumerable.Range(0, 20).Aggregate(queue, (line, i) => line.Enter(Newcomer($"high {i}", 1) with { Priority = 5 }));
 
         queue = queue.End(new Ending("all")).Advance();
@@ -131,7 +141,9 @@ public sealed class LeaseQueueTests
         {
             IReadOnlyList<Waiter> order = PriorityOrder.Of(waiters, overtakings);
             Assert.Equal(waiters.Length, order.Count);
-            Assert.All(waiters.GroupBy(one => one.Priority), equal => Assert.Equal(equal.Select(one => one.Node), order.Where(one => one.Priority == equal.Key).Select(one => one.Node)));
+            Assert.All(waiters.GroupBy(one => one.Priority), equal =>
+                Assert.Equal(equal.Select(one => one.Node), order.Where(one => one.Priority == equal.Key).Select(one => one.Node))
+            );
         }
     }
 
@@ -140,7 +152,10 @@ public sealed class LeaseQueueTests
     {
         string written = System.Text.Encoding.UTF8.GetString(Held("old", "next").ToBytes());
 
-        Assert.Equal(["holders", "waiters"], System.Text.Json.JsonDocument.Parse(written).RootElement.EnumerateObject().Select(member => member.Name));
+        Assert.Equal(
+            ["holders", "waiters"],
+            System.Text.Json.JsonDocument.Parse(written).RootElement.EnumerateObject().Select(member => member.Name)
+        );
         Assert.DoesNotContain("priority", written, StringComparison.OrdinalIgnoreCase);
         Assert.DoesNotContain("held", written, StringComparison.OrdinalIgnoreCase);
         Assert.DoesNotContain("hold", written.Replace("holders", "", StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase);
@@ -149,7 +164,12 @@ public sealed class LeaseQueueTests
     [Fact]
     public void It_is_read_as_it_was_written()
     {
-        LeaseQueue queue = Held("old", "next") with { Value = "{\"a\":1}", Keeper = "kept-1", Limit = new PermitLimit(2, ["a", "b"], IsSet: true, 7) };
+        LeaseQueue queue = Held("old", "next") with
+        {
+            Value = "{\"a\":1}",
+            Keeper = "kept-1",
+            Limit = new PermitLimit(2, ["a", "b"], IsSet: true, 7),
+        };
 
         Assert.Equal(queue.ToBytes(), LeaseQueue.Parse(queue.ToBytes())!.ToBytes());
         Assert.Null(LeaseQueue.Parse("something else"u8.ToArray()));
@@ -170,13 +190,15 @@ public sealed class LeaseQueueTests
             next[caller]++;
             string node = $"{caller}";
             bool held = queue.HolderOf(node) is not null;
-            LeaseQueue after = (next[caller] switch
-            {
-                Step.Here => queue.Enter(callers[caller]),
-                Step.Silent => queue.Pause(node, true),
-                Step.Heard => queue.Pause(node, false),
-                _ => held ? queue.End(new Ending(node)) : queue.Leave(node),
-            }).Advance();
+            LeaseQueue after = (
+                next[caller] switch
+                {
+                    Step.Here => queue.Enter(callers[caller]),
+                    Step.Silent => queue.Pause(node, true),
+                    Step.Heard => queue.Pause(node, false),
+                    _ => held ? queue.End(new Ending(node)) : queue.Leave(node),
+                }
+            ).Advance();
             List<string> order = next[caller] == Step.Here ? [.. came, node] : came;
             AssertRules(queue, after, order);
             Play(after, next, order, callers, ref ends);
@@ -200,28 +222,42 @@ public sealed class LeaseQueueTests
         Assert.Equal(came.Where(node => after.Waiters.Any(one => one.Node == node)), after.Waiters.Select(one => one.Node));
         foreach (Waiter granted in after.Holders.Where(one => before.HolderOf(one.Node) is null).Select(one => one.Grant!))
         {
-            Assert.All(after.Waiters.Where(one => !one.IsPaused), waiter => Assert.True(
-                waiter.Priority < granted.Priority || (waiter.Priority == granted.Priority && came.IndexOf(waiter.Node) > came.IndexOf(granted.Node)), "Somebody was overtaken."));
+            Assert.All(after.Waiters.Where(one => !one.IsPaused), waiter =>
+                Assert.True(
+                    waiter.Priority < granted.Priority
+                        || (waiter.Priority == granted.Priority && came.IndexOf(waiter.Node) > came.IndexOf(granted.Node)),
+                    "Somebody was overtaken."
+                )
+            );
         }
 
         // Nobody waits who could have it.
         if (after.InTurn.FirstOrDefault(one => !one.IsPaused) is { } first)
         {
-            bool fits = after.Limit is { } limit ? after.Held + first.Lease.Permits <= limit.Permits
+            bool fits = after.Limit is { } limit
+                ? after.Held + first.Lease.Permits <= limit.Permits
                 : after.Holders.Length == 0 || (first.Lease.Mode == LockMode.Shared && !isAlone);
             Assert.False(fits, "The first one could have it.");
         }
     }
 
-    private static LeaseQueue Held(string holder, params string[] waiting) => waiting.Aggregate(
-        LeaseQueue.Empty.Enter(Newcomer(holder, 0)).Advance(), (queue, node) => queue.Enter(Newcomer(node, 0)).Advance());
+    private static LeaseQueue Held(string holder, params string[] waiting) =>
+        waiting.Aggregate(LeaseQueue.Empty.Enter(Newcomer(holder, 0)).Advance(), (queue, node) => queue.Enter(Newcomer(node, 0)).Advance());
 
-    private static Waiter Newcomer(string node, int wish) => new()
-    {
-        Node = node,
-        Place = "here",
-        Lease = new LeaseRecord { Owner = node, Instance = "one", TtlMs = 1_000, Mode = wish < 0 ? LockMode.Shared : LockMode.Exclusive, Permits = Math.Max(0, wish) },
-    };
+    private static Waiter Newcomer(string node, int wish) =>
+        new()
+        {
+            Node = node,
+            Place = "here",
+            Lease = new LeaseRecord
+            {
+                Owner = node,
+                Instance = "one",
+                TtlMs = 1_000,
+                Mode = wish < 0 ? LockMode.Shared : LockMode.Exclusive,
+                Permits = Math.Max(0, wish),
+            },
+        };
 
     private enum Step
     {

@@ -9,8 +9,12 @@ public sealed class LockConversionQueueTests
     [Fact]
     public void A_lock_that_becomes_shared_is_shared_by_those_who_wait_right_behind()
     {
-        LeaseQueue queue = Holding("a", LockMode.Exclusive).Enter(Waiting("b", LockMode.Shared)).Enter(Waiting("c", LockMode.Shared))
-            .Enter(Waiting("d", LockMode.Exclusive)).Enter(Waiting("e", LockMode.Shared)).Advance();
+        LeaseQueue queue = Holding("a", LockMode.Exclusive)
+            .Enter(Waiting("b", LockMode.Shared))
+            .Enter(Waiting("c", LockMode.Shared))
+            .Enter(Waiting("d", LockMode.Exclusive))
+            .Enter(Waiting("e", LockMode.Shared))
+            .Advance();
 
         LeaseQueue converted = queue.Enter(Converting("a", LockMode.Shared)).Advance().Convert("a-converts");
 
@@ -22,7 +26,11 @@ public sealed class LockConversionQueueTests
     [Fact]
     public void A_holder_that_wants_the_lock_alone_waits_for_the_others_and_before_all_who_wait()
     {
-        LeaseQueue queue = Holding("a", LockMode.Shared).Enter(Waiting("b", LockMode.Shared)).Advance().Enter(Waiting("c", LockMode.Exclusive)).Advance();
+        LeaseQueue queue = Holding("a", LockMode.Shared)
+            .Enter(Waiting("b", LockMode.Shared))
+            .Advance()
+            .Enter(Waiting("c", LockMode.Exclusive))
+            .Advance();
 
         queue = queue.Enter(Converting("a", LockMode.Exclusive)).Advance().Enter(Waiting("d", LockMode.Shared)).Advance();
         Assert.False(queue.IsReadyFor("a-converts"));
@@ -37,7 +45,11 @@ public sealed class LockConversionQueueTests
     [Fact]
     public void Only_another_holders_conversion_is_in_the_way_of_one()
     {
-        LeaseQueue queue = Holding("a", LockMode.Shared).Enter(Waiting("b", LockMode.Shared)).Advance().Enter(Converting("a", LockMode.Exclusive)).Advance();
+        LeaseQueue queue = Holding("a", LockMode.Shared)
+            .Enter(Waiting("b", LockMode.Shared))
+            .Advance()
+            .Enter(Converting("a", LockMode.Exclusive))
+            .Advance();
 
         Assert.True(queue.IsConvertedBesides("b"));
         Assert.False(queue.IsConvertedBesides("a"));
@@ -46,18 +58,38 @@ public sealed class LockConversionQueueTests
     [Fact]
     public void Who_loses_the_lease_waits_for_its_conversion_no_more()
     {
-        LeaseQueue queue = Holding("a", LockMode.Shared).Enter(Waiting("b", LockMode.Shared)).Advance().Enter(Converting("a", LockMode.Exclusive)).Advance();
+        LeaseQueue queue = Holding("a", LockMode.Shared)
+            .Enter(Waiting("b", LockMode.Shared))
+            .Advance()
+            .Enter(Converting("a", LockMode.Exclusive))
+            .Advance();
 
         Assert.Empty(queue.End(new Ending("a")).Waiters);
     }
 
     private static LeaseQueue Holding(string node, LockMode mode) =>
-        LeaseQueue.Empty with { Holders = [new Holder(node, node, mode) { Token = 7 }] };
+        LeaseQueue.Empty with
+        {
+            Holders = [new Holder(node, node, mode) { Token = 7 }],
+        };
 
-    private static Waiter Waiting(string node, LockMode mode) => new()
-    {
-        Node = node, Place = "here", Lease = new LeaseRecord { Owner = node, Mode = mode, Instance = "i" },
-    };
+    private static Waiter Waiting(string node, LockMode mode) =>
+        new()
+        {
+            Node = node,
+            Place = "here",
+            Lease = new LeaseRecord
+            {
+                Owner = node,
+                Mode = mode,
+                Instance = "i",
+            },
+        };
 
-    private static Waiter Converting(string holder, LockMode mode) => Waiting($"{holder}-converts", mode) with { Converts = holder, IsJoint = true };
+    private static Waiter Converting(string holder, LockMode mode) =>
+        Waiting($"{holder}-converts", mode) with
+        {
+            Converts = holder,
+            IsJoint = true,
+        };
 }

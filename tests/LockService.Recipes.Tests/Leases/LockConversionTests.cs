@@ -10,178 +10,227 @@ public sealed class LockConversionTests
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
 
     [Fact]
-    public Task A_holder_shares_its_lock_with_those_right_behind_and_nobody_has_it_in_between() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination one, Coordination two) = (site.Start(), site.Start());
-        LockGrant held = await AcquireAsync(one, LockMode.Exclusive);
-        Task<LockGrant>[] readers = [AcquireAsync(one, LockMode.Shared), AcquireAsync(two, LockMode.Shared)];
-        await site.PassAsync(s_moment);
-        Task<LockGrant> writer = AcquireAsync(two, LockMode.Exclusive);
-        await site.PassAsync(s_moment);
-
-        LockGrant shared = await ConvertedAsync(two, held, LockMode.Shared);
-
-        Assert.Equal((held.LeaseId, LockMode.Shared), (shared.LeaseId, shared.Mode));
-        Assert.True(shared.FencingToken > held.FencingToken);
-        Assert.All(await Task.WhenAll(readers), reader => Assert.Equal(shared.FencingToken, reader.FencingToken));
-        Assert.False(await one.Locks.VerifyAsync("l", held.FencingToken, s_never));
-        foreach (Coordination instance in new[] { one, two })
+    public Task A_holder_shares_its_lock_with_those_right_behind_and_nobody_has_it_in_between() =>
+        Scenario.PlayAsync(async site =>
         {
-            Assert.Equal(shared.FencingToken, (await instance.Locks.RenewAsync("l", held.LeaseId, null, s_never))!.FencingToken);
-        }
+            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            LockGrant held = await AcquireAsync(one, LockMode.Exclusive);
+            Task<LockGrant>[] readers = [AcquireAsync(one, LockMode.Shared), AcquireAsync(two, LockMode.Shared)];
+            await site.PassAsync(s_moment);
+            Task<LockGrant> writer = AcquireAsync(two, LockMode.Exclusive);
+            await site.PassAsync(s_moment);
 
-        await site.PassAsync(s_moment);
-        Assert.False(writer.IsCompleted);
-    });
+            LockGrant shared = await ConvertedAsync(two, held, LockMode.Shared);
 
-    [Fact]
-    public Task A_holder_gets_its_lock_alone_after_the_other_holders_and_before_all_who_wait() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination one, Coordination two) = (site.Start(), site.Start());
-        LockGrant held = await AcquireAsync(one, LockMode.Shared);
-        LockGrant other = await AcquireAsync(two, LockMode.Shared);
-        Task<LockGrant> writer = AcquireAsync(two, LockMode.Exclusive);
-        await site.PassAsync(s_moment);
-        Task<LockGrant> converted = ConvertedAsync(two, held, LockMode.Exclusive, TimeSpan.FromMinutes(1));
-        await site.PassAsync(s_moment);
-        Task<LockGrant> reader = AcquireAsync(one, LockMode.Shared);
-        await site.PassAsync(TimeSpan.FromSeconds(20));
-        Assert.Equal(held.FencingToken, (await one.Locks.RenewAsync("l", held.LeaseId, null, s_never))!.FencingToken);
-        Assert.False(converted.IsCompleted);
+            Assert.Equal((held.LeaseId, LockMode.Shared), (shared.LeaseId, shared.Mode));
+            Assert.True(shared.FencingToken > held.FencingToken);
+            Assert.All(await Task.WhenAll(readers), reader => Assert.Equal(shared.FencingToken, reader.FencingToken));
+            Assert.False(await one.Locks.VerifyAsync("l", held.FencingToken, s_never));
+            foreach (Coordination instance in new[] { one, two })
+            {
+                Assert.Equal(shared.FencingToken, (await instance.Locks.RenewAsync("l", held.LeaseId, null, s_never))!.FencingToken);
+            }
 
-        await one.Locks.RenewAsync("l", other.LeaseId, null, s_never);
-        await one.Locks.ReleaseAsync("l", other.LeaseId);
-
-        LockGrant alone = await converted;
-        Assert.Equal((held.LeaseId, LockMode.Exclusive), (alone.LeaseId, alone.Mode));
-        Assert.True(alone.FencingToken > other.FencingToken);
-        await site.PassAsync(s_moment);
-        Assert.False(writer.IsCompleted || reader.IsCompleted);
-        await two.Locks.ReleaseAsync("l", alone.LeaseId);
-        Assert.True((await writer).FencingToken > alone.FencingToken);
-    });
+            await site.PassAsync(s_moment);
+            Assert.False(writer.IsCompleted);
+        });
 
     [Fact]
-    public Task Of_two_holders_that_want_the_lock_alone_the_second_is_refused() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination one, Coordination two) = (site.Start(), site.Start());
-        LockGrant first = await AcquireAsync(one, LockMode.Shared);
-        LockGrant second = await AcquireAsync(two, LockMode.Shared);
-        Task<LockGrant> waiting = ConvertedAsync(one, first, LockMode.Exclusive, TimeSpan.FromSeconds(10));
-        await site.PassAsync(s_moment);
+    public Task A_holder_gets_its_lock_alone_after_the_other_holders_and_before_all_who_wait() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            LockGrant held = await AcquireAsync(one, LockMode.Shared);
+            LockGrant other = await AcquireAsync(two, LockMode.Shared);
+            Task<LockGrant> writer = AcquireAsync(two, LockMode.Exclusive);
+            await site.PassAsync(s_moment);
+            Task<LockGrant> converted = ConvertedAsync(two, held, LockMode.Exclusive, TimeSpan.FromMinutes(1));
+            await site.PassAsync(s_moment);
+            Task<LockGrant> reader = AcquireAsync(one, LockMode.Shared);
+            await site.PassAsync(TimeSpan.FromSeconds(20));
+            Assert.Equal(held.FencingToken, (await one.Locks.RenewAsync("l", held.LeaseId, null, s_never))!.FencingToken);
+            Assert.False(converted.IsCompleted);
 
-        Assert.IsType<AcquireResult.ConversionConflict>(await ConvertAsync(two, second, LockMode.Exclusive, TimeSpan.FromSeconds(10)));
+            await one.Locks.RenewAsync("l", other.LeaseId, null, s_never);
+            await one.Locks.ReleaseAsync("l", other.LeaseId);
 
-        Assert.Equal(LockMode.Shared, (await two.Locks.RenewAsync("l", second.LeaseId, null, s_never))!.Mode);
-        await two.Locks.ReleaseAsync("l", second.LeaseId);
-        await waiting;
-    });
-
-    [Fact]
-    public Task Who_does_not_get_the_lock_alone_in_time_goes_on_sharing_it() => Scenario.PlayAsync(async site =>
-    {
-        Coordination instance = site.Start();
-        LockGrant held = await AcquireAsync(instance, LockMode.Shared);
-        LockGrant other = await AcquireAsync(instance, LockMode.Shared);
-
-        Assert.Equal(other.FencingToken, Assert.Single(Assert.IsType<AcquireResult.Held>(await ConvertAsync(instance, held, LockMode.Exclusive)).States[0].Holders).FencingToken);
-        Assert.IsType<AcquireResult.Held>(await ConvertAsync(instance, held, LockMode.Exclusive, TimeSpan.FromSeconds(1)));
-
-        Assert.Equal((LockMode.Shared, held.FencingToken), await instance.Locks.RenewAsync("l", held.LeaseId, null, s_never) is { } renewed ? (renewed.Mode, renewed.FencingToken) : default);
-        // Nobody waits any more.
-        await ConvertedAsync(instance, other, LockMode.Shared);
-        await AcquireAsync(instance, LockMode.Shared);
-    });
+            LockGrant alone = await converted;
+            Assert.Equal((held.LeaseId, LockMode.Exclusive), (alone.LeaseId, alone.Mode));
+            Assert.True(alone.FencingToken > other.FencingToken);
+            await site.PassAsync(s_moment);
+            Assert.False(writer.IsCompleted || reader.IsCompleted);
+            await two.Locks.ReleaseAsync("l", alone.LeaseId);
+            Assert.True((await writer).FencingToken > alone.FencingToken);
+        });
 
     [Fact]
-    public Task A_lease_that_ends_while_its_holder_waits_to_be_alone_is_lost() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination one, Coordination two) = (site.Start(), site.Start());
-        LockGrant held = await AcquireAsync(one, LockMode.Shared, ttl: TimeSpan.FromSeconds(2));
-        LockGrant other = await AcquireAsync(two, LockMode.Shared);
+    public Task Of_two_holders_that_want_the_lock_alone_the_second_is_refused() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            LockGrant first = await AcquireAsync(one, LockMode.Shared);
+            LockGrant second = await AcquireAsync(two, LockMode.Shared);
+            Task<LockGrant> waiting = ConvertedAsync(one, first, LockMode.Exclusive, TimeSpan.FromSeconds(10));
+            await site.PassAsync(s_moment);
 
-        Assert.IsType<AcquireResult.Ended>(await ConvertAsync(one, held, LockMode.Exclusive, TimeSpan.FromSeconds(20)));
-        Assert.IsType<AcquireResult.Ended>(await ConvertAsync(one, held, LockMode.Exclusive));
-        Assert.Equal(LockMode.Exclusive, (await ConvertedAsync(one, other, LockMode.Exclusive)).Mode);
-    });
+            Assert.IsType<AcquireResult.ConversionConflict>(await ConvertAsync(two, second, LockMode.Exclusive, TimeSpan.FromSeconds(10)));
 
-    [Fact]
-    public Task A_lock_that_has_the_wanted_mode_keeps_its_token() => Scenario.PlayAsync(async site =>
-    {
-        Coordination instance = site.Start();
-        LockGrant held = await AcquireAsync(instance, LockMode.Exclusive);
-
-        Assert.Equal(held.FencingToken, (await ConvertedAsync(instance, held, LockMode.Exclusive)).FencingToken);
-    });
+            Assert.Equal(LockMode.Shared, (await two.Locks.RenewAsync("l", second.LeaseId, null, s_never))!.Mode);
+            await two.Locks.ReleaseAsync("l", second.LeaseId);
+            await waiting;
+        });
 
     [Fact]
-    public Task A_conversion_under_a_key_is_done_once_and_answered_again_at_any_instance() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination one, Coordination two) = (site.Start(), site.Start());
-        LockGrant held = await AcquireAsync(one, LockMode.Exclusive);
-        LockGrant first = await ConvertedAsync(one, held, LockMode.Shared, key: IdempotentRequestsTests.Request("k"));
-        LockGrant alone = await ConvertedAsync(two, held, LockMode.Exclusive);
+    public Task Who_does_not_get_the_lock_alone_in_time_goes_on_sharing_it() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            LockGrant held = await AcquireAsync(instance, LockMode.Shared);
+            LockGrant other = await AcquireAsync(instance, LockMode.Shared);
 
-        KeyedRequest again = IdempotentRequestsTests.Request("k");
-        LockGrant second = await ConvertedAsync(two, held, LockMode.Shared, key: again);
+            Assert.Equal(
+                other.FencingToken,
+                Assert
+                    .Single(Assert.IsType<AcquireResult.Held>(await ConvertAsync(instance, held, LockMode.Exclusive)).States[0].Holders)
+                    .FencingToken
+            );
+            Assert.IsType<AcquireResult.Held>(await ConvertAsync(instance, held, LockMode.Exclusive, TimeSpan.FromSeconds(1)));
 
-        Assert.True(again.Replayed);
-        Assert.True(alone.FencingToken > first.FencingToken);
-        Assert.Equal((alone.FencingToken, LockMode.Exclusive), (second.FencingToken, second.Mode));
-    });
-
-    [Fact]
-    public Task A_converted_lease_lasts_its_time_from_then_on_but_no_longer_than_it_may_be_held() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination one, Coordination two) = (site.Start(), site.Start());
-        TimeSpan began = site.Now;
-        LockGrant held = await AcquireAsync(one, LockMode.Exclusive, ttl: TimeSpan.FromSeconds(10), maxHold: TimeSpan.FromSeconds(15));
-        await site.PassAsync(TimeSpan.FromSeconds(8));
-
-        LockGrant shared = await ConvertedAsync(one, held, LockMode.Shared);
-        Task<LockGrant> next = AcquireAsync(two, LockMode.Exclusive);
-        await next;
-
-        Assert.InRange(shared.Ttl, TimeSpan.FromSeconds(6.5), TimeSpan.FromSeconds(7));
-        Assert.InRange(site.Now - began, TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(16));
-    });
+            Assert.Equal(
+                (LockMode.Shared, held.FencingToken),
+                await instance.Locks.RenewAsync("l", held.LeaseId, null, s_never) is { } renewed
+                    ? (renewed.Mode, renewed.FencingToken)
+                    : default
+            );
+            // Nobody waits any more.
+            await ConvertedAsync(instance, other, LockMode.Shared);
+            await AcquireAsync(instance, LockMode.Shared);
+        });
 
     [Fact]
-    public Task Who_follows_the_lock_is_told_of_its_new_mode_and_token() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination one, Coordination two) = (site.Start(), site.Start());
-        LockGrant held = await AcquireAsync(one, LockMode.Exclusive);
-        using Subscription<LockEvent> events = await two.Locks.ListenAsync("l", null, s_never);
-        await events.ReadAsync(TimeSpan.FromSeconds(1), s_never);
+    public Task A_lease_that_ends_while_its_holder_waits_to_be_alone_is_lost() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            LockGrant held = await AcquireAsync(one, LockMode.Shared, ttl: TimeSpan.FromSeconds(2));
+            LockGrant other = await AcquireAsync(two, LockMode.Shared);
 
-        LockGrant shared = await ConvertedAsync(one, held, LockMode.Shared);
-
-        LockEvent told = Assert.Single(await events.ReadAsync(TimeSpan.FromSeconds(10), s_never));
-        Assert.Equal((LockEventType.Renewed, LockMode.Shared, shared.FencingToken), (told.Type, told.Mode, told.FencingToken));
-    });
+            Assert.IsType<AcquireResult.Ended>(await ConvertAsync(one, held, LockMode.Exclusive, TimeSpan.FromSeconds(20)));
+            Assert.IsType<AcquireResult.Ended>(await ConvertAsync(one, held, LockMode.Exclusive));
+            Assert.Equal(LockMode.Exclusive, (await ConvertedAsync(one, other, LockMode.Exclusive)).Mode);
+        });
 
     [Fact]
-    public Task However_many_wait_to_share_a_lock_all_get_it() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination one, Coordination two) = (site.Start(), site.Start());
-        LockGrant held = await AcquireAsync(one, LockMode.Exclusive);
-        Task<LockGrant>[] readers = [.. Enumerable.Range(0, 120).Select(i => AcquireAsync(i % 2 == 0 ? one : two, LockMode.Shared))];
-        await site.PassAsync(TimeSpan.FromSeconds(1));
+    public Task A_lock_that_has_the_wanted_mode_keeps_its_token() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            LockGrant held = await AcquireAsync(instance, LockMode.Exclusive);
 
-        await ConvertedAsync(one, held, LockMode.Shared);
+            Assert.Equal(held.FencingToken, (await ConvertedAsync(instance, held, LockMode.Exclusive)).FencingToken);
+        });
 
-        await Task.WhenAll(readers);
-    });
+    [Fact]
+    public Task A_conversion_under_a_key_is_done_once_and_answered_again_at_any_instance() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            LockGrant held = await AcquireAsync(one, LockMode.Exclusive);
+            LockGrant first = await ConvertedAsync(one, held, LockMode.Shared, key: IdempotentRequestsTests.Request("k"));
+            LockGrant alone = await ConvertedAsync(two, held, LockMode.Exclusive);
+
+            KeyedRequest again = IdempotentRequestsTests.Request("k");
+            LockGrant second = await ConvertedAsync(two, held, LockMode.Shared, key: again);
+
+            Assert.True(again.Replayed);
+            Assert.True(alone.FencingToken > first.FencingToken);
+            Assert.Equal((alone.FencingToken, LockMode.Exclusive), (second.FencingToken, second.Mode));
+        });
+
+    [Fact]
+    public Task A_converted_lease_lasts_its_time_from_then_on_but_no_longer_than_it_may_be_held() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            TimeSpan began = site.Now;
+            LockGrant held = await AcquireAsync(one, LockMode.Exclusive, ttl: TimeSpan.FromSeconds(10), maxHold: TimeSpan.FromSeconds(15));
+            await site.PassAsync(TimeSpan.FromSeconds(8));
+
+            LockGrant shared = await ConvertedAsync(one, held, LockMode.Shared);
+            Task<LockGrant> next = AcquireAsync(two, LockMode.Exclusive);
+            await next;
+
+            Assert.InRange(shared.Ttl, TimeSpan.FromSeconds(6.5), TimeSpan.FromSeconds(7));
+            Assert.InRange(site.Now - began, TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(16));
+        });
+
+    [Fact]
+    public Task Who_follows_the_lock_is_told_of_its_new_mode_and_token() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            LockGrant held = await AcquireAsync(one, LockMode.Exclusive);
+            using Subscription<LockEvent> events = await two.Locks.ListenAsync("l", null, s_never);
+            await events.ReadAsync(TimeSpan.FromSeconds(1), s_never);
+
+            LockGrant shared = await ConvertedAsync(one, held, LockMode.Shared);
+
+            LockEvent told = Assert.Single(await events.ReadAsync(TimeSpan.FromSeconds(10), s_never));
+            Assert.Equal((LockEventType.Renewed, LockMode.Shared, shared.FencingToken), (told.Type, told.Mode, told.FencingToken));
+        });
+
+    [Fact]
+    public Task However_many_wait_to_share_a_lock_all_get_it() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            LockGrant held = await AcquireAsync(one, LockMode.Exclusive);
+            Task<LockGrant>[] readers = [.. Enumerable.Range(0, 120).Select(i => AcquireAsync(i % 2 == 0 ? one : two, LockMode.Shared))];
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+
+            await ConvertedAsync(one, held, LockMode.Shared);
+
+            await Task.WhenAll(readers);
+        });
 
     private static async Task<LockGrant> AcquireAsync(Coordination instance, LockMode mode, TimeSpan? ttl = null, TimeSpan? maxHold = null)
     {
-        var options = new AcquireOptions { Owner = "tester", Mode = mode, Wait = TimeSpan.FromMinutes(2), Ttl = ttl ?? TimeSpan.FromSeconds(30), MaxHold = maxHold };
+        var options = new AcquireOptions
+        {
+            Owner = "tester",
+            Mode = mode,
+            Wait = TimeSpan.FromMinutes(2),
+            Ttl = ttl ?? TimeSpan.FromSeconds(30),
+            MaxHold = maxHold,
+        };
         return Assert.IsType<AcquireResult.Granted>(await instance.Locks.AcquireAsync("l", options, s_never)).Grant;
     }
 
-    private static async Task<LockGrant> ConvertedAsync(Coordination instance, LockGrant held, LockMode mode, TimeSpan wait = default, KeyedRequest? key = null) =>
-        Assert.IsType<AcquireResult.Granted>(await ConvertAsync(instance, held, mode, wait, key)).Grant;
+    private static async Task<LockGrant> ConvertedAsync(
+        Coordination instance,
+        LockGrant held,
+        LockMode mode,
+        TimeSpan wait = default,
+        KeyedRequest? key = null
+    ) => Assert.IsType<AcquireResult.Granted>(await ConvertAsync(instance, held, mode, wait, key)).Grant;
 
-    private static Task<AcquireResult> ConvertAsync(Coordination instance, LockGrant held, LockMode mode, TimeSpan wait = default, KeyedRequest? key = null) =>
-        instance.Locks.ConvertAsync("l", new AcquireOptions { Owner = "tester", LeaseId = held.LeaseId, Mode = mode, Wait = wait, Key = key }, s_never);
+    private static Task<AcquireResult> ConvertAsync(
+        Coordination instance,
+        LockGrant held,
+        LockMode mode,
+        TimeSpan wait = default,
+        KeyedRequest? key = null
+    ) =>
+        instance.Locks.ConvertAsync(
+            "l",
+            new AcquireOptions
+            {
+                Owner = "tester",
+                LeaseId = held.LeaseId,
+                Mode = mode,
+                Wait = wait,
+                Key = key,
+            },
+            s_never
+        );
 }

@@ -106,28 +106,29 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public Task A_release_grants_the_lock_to_a_waiter_of_its_instance_in_the_same_transaction() => Scenario.PlayAsync(async site =>
-    {
-        Locks locks = site.Start().Locks;
-        LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
-        List<Task<AcquireResult>> waiting = [.. Enumerable.Range(0, 3).Select(_ => locks.AcquireAsync("report", s_wait, default))];
-        await site.Observer.QueueIsAsync("report", 4);
-
-        for (int left = 3; left > 0; left--)
+    public Task A_release_grants_the_lock_to_a_waiter_of_its_instance_in_the_same_transaction() =>
+        Scenario.PlayAsync(async site =>
         {
-            // Their instance knows that they wait.
-            await site.PassAsync(TimeSpan.FromSeconds(1));
-            await locks.ReleaseAsync("report", held.LeaseId);
+            Locks locks = site.Start().Locks;
+            LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            List<Task<AcquireResult>> waiting = [.. Enumerable.Range(0, 3).Select(_ => locks.AcquireAsync("report", s_wait, default))];
+            await site.Observer.QueueIsAsync("report", 4);
 
-            // The queue last changed in the transaction that granted the lock: the release was no other one.
-            Stat? directory = await site.Observer.ExistsAsync("/lockservice/locks/report");
-            Task<AcquireResult> granted = await Task.WhenAny(waiting);
-            waiting.Remove(granted);
-            held = await Instances.GrantedAsync(granted);
-            Assert.Equal(directory!.Value.ModifiedZxid, held.FencingToken);
-            await site.Observer.QueueIsAsync("report", left);
-        }
-    });
+            for (int left = 3; left > 0; left--)
+            {
+                // Their instance knows that they wait.
+                await site.PassAsync(TimeSpan.FromSeconds(1));
+                await locks.ReleaseAsync("report", held.LeaseId);
+
+                // The queue last changed in the transaction that granted the lock: the release was no other one.
+                Stat? directory = await site.Observer.ExistsAsync("/lockservice/locks/report");
+                Task<AcquireResult> granted = await Task.WhenAny(waiting);
+                waiting.Remove(granted);
+                held = await Instances.GrantedAsync(granted);
+                Assert.Equal(directory!.Value.ModifiedZxid, held.FencingToken);
+                await site.Observer.QueueIsAsync("report", left);
+            }
+        });
 
     [Fact]
     public async Task A_release_grants_the_lock_to_all_readers_that_are_next()
@@ -135,7 +136,9 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Locks locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
         Task<AcquireResult>[] readers =
-            [.. Enumerable.Range(0, 5).Select(_ => locks.AcquireAsync("report", s_wait with { Mode = LockMode.Shared }, default))];
+        [
+            .. Enumerable.Range(0, 5).Select(_ => locks.AcquireAsync("report", s_wait with { Mode = LockMode.Shared }, default)),
+        ];
         await _instances.QueueIsAsync("report", 6);
         Task<AcquireResult> writer = locks.AcquireAsync("report", s_wait, default);
         await _instances.QueueIsAsync("report", 7);
@@ -190,6 +193,7 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Assert.Equal(granted.FencingToken, (await _instances.Observer.ExistsAsync(PathOf("waited")))!.Value.CreatedZxid);
         Assert.NotNull(await _instances.Observer.ExistsAsync(PathOf("released")));
     }
+
     [Fact]
     public async Task A_record_that_cannot_be_created_prevents_the_grant_the_renewal_and_the_end_that_it_travels_with()
     {
@@ -200,7 +204,12 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         LeaseRecord present = await instance.Direct.RecordAsync("report");
         var records = new List<OutcomeRecord>();
 
-        Assert.Null(await new Renewal(instance.Held, lease, new RenewTerms(null, MayShorten: true), Used()).RunAsync(instance.Lanes.NewDeadline(), default));
+        Assert.Null(
+            await new Renewal(instance.Held, lease, new RenewTerms(null, MayShorten: true), Used()).RunAsync(
+                instance.Lanes.NewDeadline(),
+                default
+            )
+        );
         await instance.Held.EndAsync(lease, present, new Ending(lease.Node), instance.Lanes.NewDeadline(), Used());
         Assert.Single(await _instances.ContendersAsync("report"));
         Assert.IsType<AcquireResult.Ended>(await AcquireAsync("free", s_wait));
@@ -215,10 +224,19 @@ public sealed class LockHandOverTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         await _instances.QueueIsAsync("report", 0);
         Assert.All(records, record => Assert.False(record.IsDone));
 
-        Task<AcquireResult> AcquireAsync(string name, AcquireOptions options, string key = "used") => new Acquisition(
-            instance.Held,
-            new LeaseRequest(instance.Held, LeaseKind.Lock, [instance.Held.Of(LeaseKind.Lock)[name]], [LockMode.Exclusive], options, Used(key)),
-            TimeProvider.System.GetTimestamp()).RunAsync(default);
+        Task<AcquireResult> AcquireAsync(string name, AcquireOptions options, string key = "used") =>
+            new Acquisition(
+                instance.Held,
+                new LeaseRequest(
+                    instance.Held,
+                    LeaseKind.Lock,
+                    [instance.Held.Of(LeaseKind.Lock)[name]],
+                    [LockMode.Exclusive],
+                    options,
+                    Used(key)
+                ),
+                TimeProvider.System.GetTimestamp()
+            ).RunAsync(default);
 
         OutcomeRecord Used(string key = "used")
         {

@@ -26,7 +26,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
     {
         Locks locks = _instances.Start().Locks;
 
-        LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromHours(1) }, default));
+        LockGrant grant = await Instances.GrantedAsync(
+            locks.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromHours(1) }, default)
+        );
 
         Assert.Equal(TimeSpan.FromSeconds(4), grant.Ttl);
     }
@@ -49,108 +51,139 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         await using TestInstance instance = await TestInstance.StartAsync(server, "");
 
         // An answer that takes more than half of the lease is an unknown outcome. The node tells what has happened.
-        Assert.True(await Record.ExceptionAsync(() => instance.Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(5), null, default)) is null or EffectUnknownException);
+        Assert.True(
+            await Record.ExceptionAsync(() => instance.Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(5), null, default))
+                is null
+                    or EffectUnknownException
+        );
         Assert.Contains((await instance.Direct.ExistsAsync(path))?.Version, new int?[] { int.MaxValue, null });
         Assert.Null(await instance.Locks.RenewAsync("report", grant.LeaseId, null, null, default));
-        await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Owner = "next", Wait = TimeSpan.FromMinutes(1) }, default));
+        await Instances.GrantedAsync(
+            instance.Locks.AcquireAsync("report", s_try with { Owner = "next", Wait = TimeSpan.FromMinutes(1) }, default)
+        );
     }
 
     [Theory]
     [InlineData(2)]
     [InlineData(10)]
-    public Task The_time_for_which_a_caller_has_waited_at_another_instance_is_not_time_that_it_has_held(int seconds) => Scenario.PlayAsync(async site =>
-    {
-        (Locks locks, Locks other) = (site.Start().Locks, site.StartWithoutUpkeep().Locks);
-        LockGrant first = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(1) }, default));
-        Task<AcquireResult> waiting = other.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromHours(1), Wait = TimeSpan.FromMinutes(1) }, default);
-        await site.PassAsync(TimeSpan.FromSeconds(seconds));
+    public Task The_time_for_which_a_caller_has_waited_at_another_instance_is_not_time_that_it_has_held(int seconds) =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Locks locks, Locks other) = (site.Start().Locks, site.StartWithoutUpkeep().Locks);
+            LockGrant first = await Instances.GrantedAsync(
+                locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(1) }, default)
+            );
+            Task<AcquireResult> waiting = other.AcquireAsync(
+                "report",
+                s_limited with
+                {
+                    Ttl = TimeSpan.FromHours(1),
+                    Wait = TimeSpan.FromMinutes(1),
+                },
+                default
+            );
+            await site.PassAsync(TimeSpan.FromSeconds(seconds));
 
-        await locks.ReleaseAsync("report", first.LeaseId);
+            await locks.ReleaseAsync("report", first.LeaseId);
 
-        Assert.InRange((await Instances.GrantedAsync(waiting)).Ttl, s_limited.MaxHold!.Value - s_moment, s_limited.MaxHold.Value);
-    });
+            Assert.InRange((await Instances.GrantedAsync(waiting)).Ttl, s_limited.MaxHold!.Value - s_moment, s_limited.MaxHold.Value);
+        });
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public Task A_lease_that_is_renewed_all_the_time_ends_when_it_has_been_held_as_long_as_it_may(int instances) => Scenario.PlayAsync(async site =>
-    {
-        Locks[] locks = [.. Enumerable.Range(0, instances).Select(_ => site.Start().Locks)];
-        LockGrant? grant = await Instances.GrantedAsync(locks[0].AcquireAsync("report", s_limited, default));
-        string leaseId = grant.LeaseId;
-        TimeSpan begin = site.Now;
-        for (int i = 1; grant is not null; i++)
+    public Task A_lease_that_is_renewed_all_the_time_ends_when_it_has_been_held_as_long_as_it_may(int instances) =>
+        Scenario.PlayAsync(async site =>
         {
-            // An instance that sees the lease for the first time may take it for younger by the time since the last renewal.
-            Assert.True(site.Now - begin + grant.Ttl <= s_limited.MaxHold + s_pause + s_moment, $"after {site.Now - begin} it lasts {grant.Ttl}");
-            await site.PassAsync(s_pause);
-            grant = await LateIsNoneAsync(() => locks[i % instances].RenewAsync("report", leaseId, null, default));
-        }
+            Locks[] locks = [.. Enumerable.Range(0, instances).Select(_ => site.Start().Locks)];
+            LockGrant? grant = await Instances.GrantedAsync(locks[0].AcquireAsync("report", s_limited, default));
+            string leaseId = grant.LeaseId;
+            TimeSpan begin = site.Now;
+            for (int i = 1; grant is not null; i++)
+            {
+                // An instance that sees the lease for the first time may take it for younger by the time since the last renewal.
+                Assert.True(
+                    site.Now - begin + grant.Ttl <= s_limited.MaxHold + s_pause + s_moment,
+                    $"after {site.Now - begin} it lasts {grant.Ttl}"
+                );
+                await site.PassAsync(s_pause);
+                grant = await LateIsNoneAsync(() => locks[i % instances].RenewAsync("report", leaseId, null, default));
+            }
 
-        await site.Observer.QueueIsAsync("report", 0);
-        // What the younger one has promised stays: less than a lease more.
-        TimeSpan most = s_limited.MaxHold!.Value + (instances == 1 ? s_moment * 3 : s_limited.Ttl);
-        Assert.InRange(site.Now - begin, s_limited.MaxHold!.Value, most);
-    });
-
-    [Fact]
-    public Task An_instance_that_never_saw_a_lease_goes_by_the_age_that_the_last_renewal_wrote() => Scenario.PlayAsync(async site =>
-    {
-        Locks one = site.Start().Locks;
-        LockGrant grant = await Instances.GrantedAsync(one.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromSeconds(3) }, default));
-        var age = TimeSpan.FromSeconds(1.5);
-        await site.PassAsync(age);
-        await one.RenewAsync("report", grant.LeaseId, null, default);
-
-        LockGrant? renewed = await site.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromMinutes(1), default);
-
-        Assert.InRange(renewed!.Ttl, s_limited.MaxHold!.Value - age - s_moment, s_limited.MaxHold!.Value - age);
-    });
+            await site.Observer.QueueIsAsync("report", 0);
+            // What the younger one has promised stays: less than a lease more.
+            TimeSpan most = s_limited.MaxHold!.Value + (instances == 1 ? s_moment * 3 : s_limited.Ttl);
+            Assert.InRange(site.Now - begin, s_limited.MaxHold!.Value, most);
+        });
 
     [Fact]
-    public Task What_an_instance_promised_that_took_the_lease_for_younger_is_not_shortened() => Scenario.PlayAsync(async site =>
-    {
-        Locks one = site.Start().Locks;
-        LockGrant grant = await Instances.GrantedAsync(one.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromSeconds(4) }, default));
-        await site.PassAsync(TimeSpan.FromSeconds(2.5));
-        LockGrant? promised = await site.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
+    public Task An_instance_that_never_saw_a_lease_goes_by_the_age_that_the_last_renewal_wrote() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Locks one = site.Start().Locks;
+            LockGrant grant = await Instances.GrantedAsync(
+                one.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromSeconds(3) }, default)
+            );
+            var age = TimeSpan.FromSeconds(1.5);
+            await site.PassAsync(age);
+            await one.RenewAsync("report", grant.LeaseId, null, default);
 
-        LockGrant? renewed = await one.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
+            LockGrant? renewed = await site.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromMinutes(1), default);
 
-        Assert.InRange(promised!.Ttl, TimeSpan.FromSeconds(4) - s_moment, TimeSpan.FromSeconds(4));
-        Assert.InRange(renewed!.Ttl, TimeSpan.FromSeconds(1.5) - s_moment, TimeSpan.FromSeconds(1.5));
-        Assert.True((await site.Observer.RecordAsync("report")).Lease >= promised.Ttl - s_moment);
-    });
+            Assert.InRange(renewed!.Ttl, s_limited.MaxHold!.Value - age - s_moment, s_limited.MaxHold!.Value - age);
+        });
+
+    [Fact]
+    public Task What_an_instance_promised_that_took_the_lease_for_younger_is_not_shortened() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Locks one = site.Start().Locks;
+            LockGrant grant = await Instances.GrantedAsync(
+                one.AcquireAsync("report", s_limited with { Ttl = TimeSpan.FromSeconds(4) }, default)
+            );
+            await site.PassAsync(TimeSpan.FromSeconds(2.5));
+            LockGrant? promised = await site.Start().Locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
+
+            LockGrant? renewed = await one.RenewAsync("report", grant.LeaseId, TimeSpan.FromSeconds(4), default);
+
+            Assert.InRange(promised!.Ttl, TimeSpan.FromSeconds(4) - s_moment, TimeSpan.FromSeconds(4));
+            Assert.InRange(renewed!.Ttl, TimeSpan.FromSeconds(1.5) - s_moment, TimeSpan.FromSeconds(1.5));
+            Assert.True((await site.Observer.RecordAsync("report")).Lease >= promised.Ttl - s_moment);
+        });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Repetitions_under_a_key_do_not_make_a_lease_last_longer_than_it_may(bool ofRenewal) => Scenario.PlayAsync(async site =>
-    {
-        Locks locks = site.Start().Locks;
-        AcquireOptions options = s_limited with { Ttl = TimeSpan.FromSeconds(4), Key = IdempotentRequestsTests.Request("a") };
-        LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", options, default));
-        TimeSpan begin = site.Now;
-        if (ofRenewal)
+    public Task Repetitions_under_a_key_do_not_make_a_lease_last_longer_than_it_may(bool ofRenewal) =>
+        Scenario.PlayAsync(async site =>
         {
-            await locks.RenewAsync("report", grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default);
-        }
+            Locks locks = site.Start().Locks;
+            AcquireOptions options = s_limited with { Ttl = TimeSpan.FromSeconds(4), Key = IdempotentRequestsTests.Request("a") };
+            LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", options, default));
+            TimeSpan begin = site.Now;
+            if (ofRenewal)
+            {
+                await locks.RenewAsync("report", grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default);
+            }
 
-        LockGrant? again;
-        do
-        {
-            await site.PassAsync(s_pause);
-            TimeSpan held = site.Now - begin;
-            again = await LateIsNoneAsync(async () => ofRenewal
-                ? await locks.RenewAsync("report", grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default)
-                : await locks.AcquireAsync("report", options with { Key = IdempotentRequestsTests.Request("a") }, default) is AcquireResult.Granted(var same) ? same : null);
-            Assert.True(again is null || held + again.Ttl + again.Waited <= options.MaxHold + s_moment, $"after {held}: {again}");
-        }
-        while (again is not null);
+            LockGrant? again;
+            do
+            {
+                await site.PassAsync(s_pause);
+                TimeSpan held = site.Now - begin;
+                again = await LateIsNoneAsync(async () =>
+                    ofRenewal ? await locks.RenewAsync("report", grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default)
+                    : await locks.AcquireAsync("report", options with { Key = IdempotentRequestsTests.Request("a") }, default)
+                        is AcquireResult.Granted(var same)
+                        ? same
+                    : null
+                );
+                Assert.True(again is null || held + again.Ttl + again.Waited <= options.MaxHold + s_moment, $"after {held}: {again}");
+            } while (again is not null);
 
-        await site.Observer.QueueIsAsync("report", 0);
-        site.AssertTook(begin, options.MaxHold!.Value);
-    });
+            await site.Observer.QueueIsAsync("report", 0);
+            site.AssertTook(begin, options.MaxHold!.Value);
+        });
 
     [Fact]
     public async Task A_holder_that_names_its_lease_gets_it_back_and_one_release_ends_it()
@@ -161,7 +194,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Task<AcquireResult> waiting = locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
         await _instances.QueueIsAsync("report", 2);
 
-        LockGrant again = await Instances.GrantedAsync(other.AcquireAsync("report", s_try with { Owner = "inner", LeaseId = held.LeaseId }, default));
+        LockGrant again = await Instances.GrantedAsync(
+            other.AcquireAsync("report", s_try with { Owner = "inner", LeaseId = held.LeaseId }, default)
+        );
 
         Assert.Equal((held.LeaseId, held.FencingToken, "me", s_try.Ttl), (again.LeaseId, again.FencingToken, again.Owner, again.Ttl));
         Assert.Equal(2, (await _instances.ContendersAsync("report")).Count);
@@ -177,7 +212,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Locks locks = _instances.Start().Locks;
         LockGrant held = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(5) }, default));
 
-        LockGrant again = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(2), LeaseId = held.LeaseId }, default));
+        LockGrant again = await Instances.GrantedAsync(
+            locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromMinutes(2), LeaseId = held.LeaseId }, default)
+        );
 
         Assert.Equal(TimeSpan.FromMinutes(2), again.Ttl);
         Assert.Equal(TimeSpan.FromMinutes(2), (await RecordAsync()).Lease);
@@ -194,7 +231,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         Assert.IsType<AcquireResult.Ended>(await locks.AcquireAsync("report", s_try with { LeaseId = ended.LeaseId }, default));
         Assert.IsType<AcquireResult.Ended>(await locks.AcquireAsync("report", s_try with { LeaseId = other.LeaseId }, default));
         Assert.IsType<AcquireResult.Ended>(await locks.AcquireAsync("report", s_try with { LeaseId = "nonsense" }, default));
-        var refused = Assert.IsType<AcquireResult.OtherMode>(await locks.AcquireAsync("other", s_try with { LeaseId = other.LeaseId }, default));
+        var refused = Assert.IsType<AcquireResult.OtherMode>(
+            await locks.AcquireAsync("other", s_try with { LeaseId = other.LeaseId }, default)
+        );
 
         Assert.Equal(LockMode.Shared, refused.Mode);
         Assert.Empty(await _instances.ContendersAsync("report"));
@@ -210,7 +249,9 @@ public sealed class LockHoldTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zo
         AcquireOptions again = s_try with { LeaseId = held.LeaseId };
         Task struck = instance.Proxy.DropNextReply(RequestKind.Multi);
 
-        await Instances.GrantedAsync(instance.Locks.AcquireAsync("report", again with { Key = keyed ? IdempotentRequestsTests.Request("k") : null }, default));
+        await Instances.GrantedAsync(
+            instance.Locks.AcquireAsync("report", again with { Key = keyed ? IdempotentRequestsTests.Request("k") : null }, default)
+        );
 
         await Eventually.CompletesAsync("the fault struck", struck);
         string name = Assert.Single(await instance.Direct.ContendersAsync("report"));

@@ -12,96 +12,115 @@ public sealed class LockTurnTests
     private static readonly AcquireOptions s_briefly = new() { Owner = "other", Wait = TimeSpan.FromSeconds(5) };
 
     [Fact]
-    public Task An_instance_that_hands_over_without_a_break_lets_another_one_in_and_goes_on_as_soon_as_that_has_written() => Scenario.PlayAsync(async site =>
-    {
-        Coordination[] instances = site.StartDistant(2, LatencyMs);
-        await site.PassAsync(TimeSpan.FromSeconds(1));
-        var grants = new List<TimeSpan>();
-        bool isOver = false;
-        Task busy = Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
+    public Task An_instance_that_hands_over_without_a_break_lets_another_one_in_and_goes_on_as_soon_as_that_has_written() =>
+        Scenario.PlayAsync(async site =>
         {
-            while (!isOver)
+            Coordination[] instances = site.StartDistant(2, LatencyMs);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            var grants = new List<TimeSpan>();
+            bool isOver = false;
+            Task busy = Task.WhenAll(
+                Enumerable
+                    .Range(0, 8)
+                    .Select(async _ =>
+                    {
+                        while (!isOver)
+                        {
+                            await CycleAsync(instances[0]);
+                        }
+                    })
+            );
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            grants.Clear();
+
+            await CycleAsync(instances[1]);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            isOver = true;
+            await busy;
+
+            // The other one reads and writes; this one hears of that, reads and writes. A pause of its whole length would be ten round trips.
+            Assert.InRange(grants.Zip(grants.Skip(1), (one, next) => (next - one).TotalMilliseconds).Max(), 0, 7 * 2 * LatencyMs);
+
+            async Task CycleAsync(Coordination instance)
             {
-                await CycleAsync(instances[0]);
+                LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", s_wait, default));
+                grants.Add(site.Now);
+                await instance.Locks.ReleaseAsync("a", grant.LeaseId);
             }
-        }));
-        await site.PassAsync(TimeSpan.FromSeconds(1));
-        grants.Clear();
-
-        await CycleAsync(instances[1]);
-        await site.PassAsync(TimeSpan.FromSeconds(1));
-        isOver = true;
-        await busy;
-
-        // The other one reads and writes; this one hears of that, reads and writes. A pause of its whole length would be ten round trips.
-        Assert.InRange(grants.Zip(grants.Skip(1), (one, next) => (next - one).TotalMilliseconds).Max(), 0, 7 * 2 * LatencyMs);
-
-        async Task CycleAsync(Coordination instance)
-        {
-            LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", s_wait, default));
-            grants.Add(site.Now);
-            await instance.Locks.ReleaseAsync("a", grant.LeaseId);
-        }
-    });
+        });
 
     [Theory]
     [InlineData(1, 5)]
     [InlineData(1, 25)]
     [InlineData(4, 5)]
-    public Task Instances_that_are_farther_from_ZooKeeper_have_their_turns(int count, int latencyMs) => Scenario.PlayAsync(async site =>
-    {
-        (Coordination near, Coordination[] far) = (site.StartDistant(1, latencyMs: 0.5)[0], site.StartDistant(count, latencyMs));
-
-        await WhileBusyAsync(site, near, s_wait, () => Task.WhenAll(far.Select(async instance =>
+    public Task Instances_that_are_farther_from_ZooKeeper_have_their_turns(int count, int latencyMs) =>
+        Scenario.PlayAsync(async site =>
         {
-            LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", s_briefly, default));
-            Assert.True(await instance.Locks.ReleaseAsync("a", grant.LeaseId, null));
-        })));
-    });
+            (Coordination near, Coordination[] far) = (site.StartDistant(1, latencyMs: 0.5)[0], site.StartDistant(count, latencyMs));
 
-    [Fact]
-    public Task Several_locks_are_granted_although_another_instance_hands_one_of_them_over_without_a_break() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination near, Coordination far) = (site.StartDistant(1, latencyMs: 0.5)[0], site.StartDistant(1, LatencyMs)[0]);
-
-        await WhileBusyAsync(site, near, s_wait, async () =>
-        {
-            LockGrant grant = await Instances.GrantedAsync(far.MultiLocks.AcquireAsync(Both(LockMode.Exclusive), s_briefly, default));
-            Assert.True(await far.MultiLocks.ReleaseAsync(grant.LeaseId, null));
+            await WhileBusyAsync(site, near, s_wait, () => Task.WhenAll(
+                    far.Select(async instance =>
+                    {
+                        LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", s_briefly, default));
+                        Assert.True(await instance.Locks.ReleaseAsync("a", grant.LeaseId, null));
+                    })
+                ));
         });
-    });
 
     [Fact]
-    public Task Several_locks_are_released_although_callers_of_another_instance_share_one_of_them_without_a_break() => Scenario.PlayAsync(async site =>
-    {
-        Coordination[] instances = site.StartDistant(2, LatencyMs);
-        LockGrant grant = await Instances.GrantedAsync(instances[1].MultiLocks.AcquireAsync(Both(LockMode.Shared), s_briefly, default));
+    public Task Several_locks_are_granted_although_another_instance_hands_one_of_them_over_without_a_break() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination near, Coordination far) = (site.StartDistant(1, latencyMs: 0.5)[0], site.StartDistant(1, LatencyMs)[0]);
 
-        await WhileBusyAsync(site, instances[0], s_wait with { Mode = LockMode.Shared }, async () => Assert.True(await instances[1].MultiLocks.ReleaseAsync(grant.LeaseId, null)));
-    });
-
-    [Fact]
-    public Task A_transaction_releases_a_lock_that_callers_of_another_instance_share_without_a_break() => Scenario.PlayAsync(async site =>
-    {
-        Coordination[] instances = site.StartDistant(2, LatencyMs);
-        LockGrant grant = await Instances.GrantedAsync(instances[1].Locks.AcquireAsync("a", s_briefly with { Mode = LockMode.Shared }, default));
-
-        await WhileBusyAsync(site, instances[0], s_wait with { Mode = LockMode.Shared }, async () =>
-            Assert.IsType<TransactionAnswer.Done>(await instances[1].Transactions.RunAsync([], [new TransactionOperation.Release(grant.LeaseId)], [], null, default)));
-    });
+            await WhileBusyAsync(site, near, s_wait, async () =>
+            {
+                LockGrant grant = await Instances.GrantedAsync(far.MultiLocks.AcquireAsync(Both(LockMode.Exclusive), s_briefly, default));
+                Assert.True(await far.MultiLocks.ReleaseAsync(grant.LeaseId, null));
+            });
+        });
 
     [Fact]
-    public Task A_second_request_for_a_turn_does_not_end_a_pause_that_has_begun() => Scenario.PlayAsync(async site =>
-    {
-        var turns = new TurnTaking(() => 2, site.Clock);
-        TimeSpan began = site.Now;
-        turns.Hear(TimeSpan.FromMilliseconds(250));
-        ValueTask<bool> givingWay = turns.GiveWayIfAskedAsync();
-        turns.Hear(TimeSpan.FromMilliseconds(10));
+    public Task Several_locks_are_released_although_callers_of_another_instance_share_one_of_them_without_a_break() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination[] instances = site.StartDistant(2, LatencyMs);
+            LockGrant grant = await Instances.GrantedAsync(instances[1].MultiLocks.AcquireAsync(Both(LockMode.Shared), s_briefly, default));
 
-        Assert.True(await givingWay);
-        Assert.Equal(250, (site.Now - began).TotalMilliseconds, tolerance: 1);
-    });
+            await WhileBusyAsync(site, instances[0], s_wait with { Mode = LockMode.Shared }, async () =>
+                Assert.True(await instances[1].MultiLocks.ReleaseAsync(grant.LeaseId, null))
+            );
+        });
+
+    [Fact]
+    public Task A_transaction_releases_a_lock_that_callers_of_another_instance_share_without_a_break() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination[] instances = site.StartDistant(2, LatencyMs);
+            LockGrant grant = await Instances.GrantedAsync(
+                instances[1].Locks.AcquireAsync("a", s_briefly with { Mode = LockMode.Shared }, default)
+            );
+
+            await WhileBusyAsync(site, instances[0], s_wait with { Mode = LockMode.Shared }, async () =>
+                Assert.IsType<TransactionAnswer.Done>(
+                    await instances[1].Transactions.RunAsync([], [new TransactionOperation.Release(grant.LeaseId)], [], null, default)
+                )
+            );
+        });
+
+    [Fact]
+    public Task A_second_request_for_a_turn_does_not_end_a_pause_that_has_begun() =>
+        Scenario.PlayAsync(async site =>
+        {
+            var turns = new TurnTaking(() => 2, site.Clock);
+            TimeSpan began = site.Now;
+            turns.Hear(TimeSpan.FromMilliseconds(250));
+            ValueTask<bool> givingWay = turns.GiveWayIfAskedAsync();
+            turns.Hear(TimeSpan.FromMilliseconds(10));
+
+            Assert.True(await givingWay);
+            Assert.Equal(250, (site.Now - began).TotalMilliseconds, tolerance: 1);
+        });
 
     private static LockMember[] Both(LockMode mode) => [new("a", mode), new("b", mode)];
 
@@ -110,14 +129,18 @@ public sealed class LockTurnTests
     {
         await site.PassAsync(TimeSpan.FromSeconds(1));
         bool isOver = false;
-        Task busy = Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
-        {
-            while (!isOver)
-            {
-                LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", options, default));
-                await instance.Locks.ReleaseAsync("a", grant.LeaseId, null);
-            }
-        }));
+        Task busy = Task.WhenAll(
+            Enumerable
+                .Range(0, 8)
+                .Select(async _ =>
+                {
+                    while (!isOver)
+                    {
+                        LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", options, default));
+                        await instance.Locks.ReleaseAsync("a", grant.LeaseId, null);
+                    }
+                })
+        );
         await site.PassAsync(TimeSpan.FromSeconds(0.2));
         try
         {

@@ -5,7 +5,9 @@ using Xunit.Abstractions;
 namespace LockService.Recipes.Tests;
 
 /// <summary>Many callers on overlapping sets of locks, through several instances: all come through, and nobody shares what is not to be shared.</summary>
-public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOutputHelper output) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
+public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOutputHelper output)
+    : IClassFixture<ZooKeeperFixture>,
+        IAsyncLifetime
 {
     private const int Names = 6;
     private static readonly TimeSpan s_all = TimeSpan.FromMinutes(4);
@@ -27,18 +29,27 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
         const int cycles = 12;
         Coordination[] instances = [_instances.Start(), _instances.Start(), _instances.Start()];
 
-        Task all = Task.WhenAll(Enumerable.Range(0, clients).Select(async client =>
-        {
-            var random = new Random(_seed + client);
-            for (int i = 0; i < cycles; i++)
-            {
-                int[] names = [.. Enumerable.Range(0, Names).OrderBy(_ => random.Next()).Take(client % 4 == 0 ? 1 : random.Next(1, Names))];
-                Coordination releasing = instances[random.Next(instances.Length)];
-                await (client % 4 == 0
-                    ? HoldOneAsync(instances[client % instances.Length], releasing, names[0])
-                    : HoldAsync(instances[client % instances.Length], releasing, names));
-            }
-        }));
+        Task all = Task.WhenAll(
+            Enumerable
+                .Range(0, clients)
+                .Select(async client =>
+                {
+                    var random = new Random(_seed + client);
+                    for (int i = 0; i < cycles; i++)
+                    {
+                        int[] names =
+                        [
+                            .. Enumerable.Range(0, Names).OrderBy(_ => random.Next()).Take(client % 4 == 0 ? 1 : random.Next(1, Names)),
+                        ];
+                        Coordination releasing = instances[random.Next(instances.Length)];
+                        await (
+                            client % 4 == 0
+                                ? HoldOneAsync(instances[client % instances.Length], releasing, names[0])
+                                : HoldAsync(instances[client % instances.Length], releasing, names)
+                        );
+                    }
+                })
+        );
         await Eventually.CompletesAsync("all come through", all, s_all);
 
         Assert.True(_witnesses.Sum(witness => witness.Entered) >= clients * cycles);
@@ -55,41 +66,58 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
         int[] writers = new int[Names];
         long[] lastWriterToken = new long[Names];
 
-        Task all = Task.WhenAll(Enumerable.Range(0, clients).Select(async client =>
-        {
-            var random = new Random(_seed + client);
-            for (int i = 0; i < 10; i++)
-            {
-                LockMember[] locks =
-                [
-                    .. Enumerable.Range(0, Names).OrderBy(_ => random.Next()).Take(random.Next(1, Names))
-                        .Select(name => new LockMember($"{name}", random.Next(3) == 0 ? LockMode.Exclusive : LockMode.Shared)),
-                ];
-                MultiLocks mine = instances[client % instances.Length].MultiLocks;
-                LockGrant grant = await MultiLockTests.GrantedAsync(mine.AcquireAsync(locks, Waiting(client), default));
-                lock (gate)
+        Task all = Task.WhenAll(
+            Enumerable
+                .Range(0, clients)
+                .Select(async client =>
                 {
-                    foreach ((int name, bool writes) in grant.Locks!.Select(one => (int.Parse(one.Name, null), one.Mode == LockMode.Exclusive)))
+                    var random = new Random(_seed + client);
+                    for (int i = 0; i < 10; i++)
                     {
-                        (writes ? writers : readers)[name]++;
-                        Assert.True(writers[name] == 0 || (writers[name] == 1 && readers[name] == 0), $"{writers[name]} writers, {readers[name]} readers");
-                        Assert.True(grant.FencingToken > lastWriterToken[name], "a token does not rise over that of an earlier writer");
-                        lastWriterToken[name] = writes ? grant.FencingToken : lastWriterToken[name];
-                    }
-                }
+                        LockMember[] locks =
+                        [
+                            .. Enumerable
+                                .Range(0, Names)
+                                .OrderBy(_ => random.Next())
+                                .Take(random.Next(1, Names))
+                                .Select(name => new LockMember($"{name}", random.Next(3) == 0 ? LockMode.Exclusive : LockMode.Shared)),
+                        ];
+                        MultiLocks mine = instances[client % instances.Length].MultiLocks;
+                        LockGrant grant = await MultiLockTests.GrantedAsync(mine.AcquireAsync(locks, Waiting(client), default));
+                        lock (gate)
+                        {
+                            foreach (
+                                (int name, bool writes) in grant.Locks!.Select(one =>
+                                    (int.Parse(one.Name, null), one.Mode == LockMode.Exclusive)
+                                )
+                            )
+                            {
+                                (writes ? writers : readers)[name]++;
+                                Assert.True(
+                                    writers[name] == 0 || (writers[name] == 1 && readers[name] == 0),
+                                    $"{writers[name]} writers, {readers[name]} readers"
+                                );
+                                Assert.True(
+                                    grant.FencingToken > lastWriterToken[name],
+                                    "a token does not rise over that of an earlier writer"
+                                );
+                                lastWriterToken[name] = writes ? grant.FencingToken : lastWriterToken[name];
+                            }
+                        }
 
-                await Task.Yield();
-                lock (gate)
-                {
-                    foreach (LockMember one in grant.Locks!)
-                    {
-                        (one.Mode == LockMode.Exclusive ? writers : readers)[int.Parse(one.Name, null)]--;
-                    }
-                }
+                        await Task.Yield();
+                        lock (gate)
+                        {
+                            foreach (LockMember one in grant.Locks!)
+                            {
+                                (one.Mode == LockMode.Exclusive ? writers : readers)[int.Parse(one.Name, null)]--;
+                            }
+                        }
 
-                Assert.True(await mine.ReleaseAsync(grant.LeaseId, null));
-            }
-        }));
+                        Assert.True(await mine.ReleaseAsync(grant.LeaseId, null));
+                    }
+                })
+        );
         await Eventually.CompletesAsync("all come through", all, s_all);
 
         await NothingIsLeftAsync();
@@ -101,23 +129,34 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
         Coordination[] instances = [_instances.Start(), _instances.Start()];
         int granted = 0;
 
-        Task all = Task.WhenAll(Enumerable.Range(0, 12).Select(async client =>
-        {
-            var random = new Random(_seed + client);
-            while (Volatile.Read(ref granted) < 100)
-            {
-                int[] names = [.. Enumerable.Range(0, Names).OrderBy(_ => random.Next()).Take(random.Next(1, 4))];
-                MultiLocks mine = instances[client % 2].MultiLocks;
-                AcquireResult result = await mine.AcquireAsync(Exclusive(names), Waiting(client) with { Wait = TimeSpan.Zero }, default);
-                if (result is AcquireResult.Granted { Grant: var grant })
+        Task all = Task.WhenAll(
+            Enumerable
+                .Range(0, 12)
+                .Select(async client =>
                 {
-                    Array.ForEach(names, name => _witnesses[name].Enter(grant.FencingToken));
-                    Interlocked.Increment(ref granted);
-                    Array.ForEach(names, name => _witnesses[name].Leave());
-                    Assert.True(await mine.ReleaseAsync(grant.LeaseId, null));
-                }
-            }
-        }));
+                    var random = new Random(_seed + client);
+                    while (Volatile.Read(ref granted) < 100)
+                    {
+                        int[] names = [.. Enumerable.Range(0, Names).OrderBy(_ => random.Next()).Take(random.Next(1, 4))];
+                        MultiLocks mine = instances[client % 2].MultiLocks;
+                        AcquireResult result = await mine.AcquireAsync(
+                            Exclusive(names),
+                            Waiting(client) with
+                            {
+                                Wait = TimeSpan.Zero,
+                            },
+                            default
+                        );
+                        if (result is AcquireResult.Granted { Grant: var grant })
+                        {
+                            Array.ForEach(names, name => _witnesses[name].Enter(grant.FencingToken));
+                            Interlocked.Increment(ref granted);
+                            Array.ForEach(names, name => _witnesses[name].Leave());
+                            Assert.True(await mine.ReleaseAsync(grant.LeaseId, null));
+                        }
+                    }
+                })
+        );
         await Eventually.CompletesAsync("all come through", all, s_all);
 
         await NothingIsLeftAsync();
@@ -125,7 +164,9 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
 
     private async Task HoldAsync(Coordination acquiring, Coordination releasing, int[] names)
     {
-        LockGrant grant = await MultiLockTests.GrantedAsync(acquiring.MultiLocks.AcquireAsync(Exclusive(names), Waiting(names.Length), default));
+        LockGrant grant = await MultiLockTests.GrantedAsync(
+            acquiring.MultiLocks.AcquireAsync(Exclusive(names), Waiting(names.Length), default)
+        );
         Array.ForEach(names, name => _witnesses[name].Enter(grant.FencingToken));
         await Task.Yield();
         Array.ForEach(names, name => _witnesses[name].Leave());
@@ -151,5 +192,11 @@ public sealed class MultiLockContentionTests(ZooKeeperFixture zooKeeper, ITestOu
 
     private static LockMember[] Exclusive(int[] names) => [.. names.Select(name => new LockMember($"{name}", LockMode.Exclusive))];
 
-    private static AcquireOptions Waiting(int client) => new() { Owner = $"client-{client}", Wait = TimeSpan.FromMinutes(3), Ttl = TimeSpan.FromMinutes(5) };
+    private static AcquireOptions Waiting(int client) =>
+        new()
+        {
+            Owner = $"client-{client}",
+            Wait = TimeSpan.FromMinutes(3),
+            Ttl = TimeSpan.FromMinutes(5),
+        };
 }

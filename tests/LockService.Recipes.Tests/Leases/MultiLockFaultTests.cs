@@ -21,249 +21,266 @@ public sealed class MultiLockFaultTests
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
-    public Task Free_locks_are_granted_once_whatever_answer_is_lost(string fault, RequestKind kind) => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        await using Coordination instance = site.StartWithoutUpkeep(network: network);
-        await site.PassAsync(s_moment);
-        network.Strike(fault, kind);
+    public Task Free_locks_are_granted_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await site.PassAsync(s_moment);
+            network.Strike(fault, kind);
 
-        LockGrant grant = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
+            LockGrant grant = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
 
-        Assert.False(network.IsFaultWaiting);
-        await HeldOnlyByAsync(site.Observer, grant);
-    });
-
-    [Theory]
-    [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
-    public Task Waiters_enter_the_queues_once_whatever_answer_is_lost(string fault, RequestKind kind) => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        await using Coordination instance = site.StartWithoutUpkeep(network: network);
-        Locks other = site.Start().Locks;
-        LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default));
-        network.Strike(fault, kind);
-        Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
-        await Eventually.TrueAsync("the fault struck", () => !network.IsFaultWaiting);
-        await site.Observer.QueueIsAsync("b", 2);
-        Assert.Single(await site.Observer.ContendersAsync("a"));
-
-        await other.ReleaseAsync("b", held.LeaseId);
-
-        LockGrant grant = await GrantedAsync(waiting);
-        Assert.True(grant.FencingToken > held.FencingToken);
-        await HeldOnlyByAsync(site.Observer, grant);
-    });
+            Assert.False(network.IsFaultWaiting);
+            await HeldOnlyByAsync(site.Observer, grant);
+        });
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
-    public Task Waiters_are_promoted_once_whatever_answer_is_lost(string fault, RequestKind kind) => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        await using Coordination instance = site.StartWithoutUpkeep(network: network);
-        Locks other = site.Start().Locks;
-        LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default));
-        Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
-        await site.PassAsync(s_moment);
-        network.Strike(fault, kind);
+    public Task Waiters_enter_the_queues_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            Locks other = site.Start().Locks;
+            LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default));
+            network.Strike(fault, kind);
+            Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
+            await Eventually.TrueAsync("the fault struck", () => !network.IsFaultWaiting);
+            await site.Observer.QueueIsAsync("b", 2);
+            Assert.Single(await site.Observer.ContendersAsync("a"));
 
-        await other.ReleaseAsync("b", held.LeaseId);
+            await other.ReleaseAsync("b", held.LeaseId);
 
-        LockGrant grant = await GrantedAsync(waiting);
-        Assert.False(network.IsFaultWaiting);
-        Assert.True(grant.FencingToken > held.FencingToken);
-        await HeldOnlyByAsync(site.Observer, grant);
-    });
+            LockGrant grant = await GrantedAsync(waiting);
+            Assert.True(grant.FencingToken > held.FencingToken);
+            await HeldOnlyByAsync(site.Observer, grant);
+        });
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
-    public Task A_renewal_bumps_the_version_once_whatever_answer_is_lost(string fault, RequestKind kind) => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        await using Coordination instance = site.StartWithoutUpkeep(network: network);
-        LockGrant grant = await GrantedAsync(site.Start().MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
-        network.Strike(fault, kind);
+    public Task Waiters_are_promoted_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            Locks other = site.Start().Locks;
+            LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default));
+            Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
+            await site.PassAsync(s_moment);
+            network.Strike(fault, kind);
 
-        Assert.NotNull(await instance.MultiLocks.RenewAsync(grant.LeaseId, null, null, default));
+            await other.ReleaseAsync("b", held.LeaseId);
 
-        Assert.False(network.IsFaultWaiting);
-        Assert.Equal((1, 0), ((await site.Observer.HolderAsync("a")).Version, (await site.Observer.HolderAsync("b")).Version));
-    });
+            LockGrant grant = await GrantedAsync(waiting);
+            Assert.False(network.IsFaultWaiting);
+            Assert.True(grant.FencingToken > held.FencingToken);
+            await HeldOnlyByAsync(site.Observer, grant);
+        });
+
+    [Theory]
+    [MemberData(nameof(Faults), new object[] { new[] { RequestKind.MultiRead, RequestKind.Multi } })]
+    public Task A_renewal_bumps_the_version_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            LockGrant grant = await GrantedAsync(site.Start().MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
+            network.Strike(fault, kind);
+
+            Assert.NotNull(await instance.MultiLocks.RenewAsync(grant.LeaseId, null, null, default));
+
+            Assert.False(network.IsFaultWaiting);
+            Assert.Equal((1, 0), ((await site.Observer.HolderAsync("a")).Version, (await site.Observer.HolderAsync("b")).Version));
+        });
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.Multi } })]
-    public Task A_release_is_acknowledged_and_done_once_whatever_answer_is_lost(string fault, RequestKind kind) => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        await using Coordination instance = site.StartWithoutUpkeep(network: network);
-        LockGrant grant = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
-        network.Strike(fault, kind);
+    public Task A_release_is_acknowledged_and_done_once_whatever_answer_is_lost(string fault, RequestKind kind) =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            LockGrant grant = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
+            network.Strike(fault, kind);
 
-        Assert.True(await instance.MultiLocks.ReleaseAsync(grant.LeaseId, null));
+            Assert.True(await instance.MultiLocks.ReleaseAsync(grant.LeaseId, null));
 
-        Assert.False(network.IsFaultWaiting);
-        Assert.Empty(await site.Observer.ContendersAsync("a"));
-        Assert.Empty(await site.Observer.ContendersAsync("b"));
-        Assert.False(await instance.MultiLocks.ReleaseAsync(grant.LeaseId, null));
-    });
+            Assert.False(network.IsFaultWaiting);
+            Assert.Empty(await site.Observer.ContendersAsync("a"));
+            Assert.Empty(await site.Observer.ContendersAsync("b"));
+            Assert.False(await instance.MultiLocks.ReleaseAsync(grant.LeaseId, null));
+        });
 
     [Theory]
     [MemberData(nameof(Faults), new object[] { new[] { RequestKind.GetData, RequestKind.Multi } })]
-    public Task A_lease_ends_on_all_locks_whatever_answer_is_lost(string fault, RequestKind kind) => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Coordination instance = site.Start(network: network);
-        await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try with { Ttl = TimeSpan.FromSeconds(1) }, default));
-        network.Strike(fault, kind);
+    public Task A_lease_ends_on_all_locks_whatever_answer_is_lost(string fault, RequestKind kind) =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try with { Ttl = TimeSpan.FromSeconds(1) }, default));
+            network.Strike(fault, kind);
 
-        await site.Observer.QueueIsAsync("a", 0);
+            await site.Observer.QueueIsAsync("a", 0);
 
-        Assert.False(network.IsFaultWaiting);
-        Assert.Empty(await site.Observer.ContendersAsync("b"));
-        LockGrant next = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
-        await HeldOnlyByAsync(site.Observer, next);
-    });
-
-    [Fact]
-    public Task A_waiter_whose_session_expires_is_refused_and_never_granted() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Coordination instance = site.Start(o => o with { SessionTimeout = TimeSpan.FromSeconds(4), StoreDeadline = TimeSpan.FromSeconds(20) }, network);
-        Locks other = site.Start().Locks;
-        LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default));
-        Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
-        await site.Observer.QueueIsAsync("b", 2);
-        network.Stall(TimeSpan.FromSeconds(6));
-
-        await site.Observer.QueueIsAsync("b", 1);
-        await other.ReleaseAsync("b", held.LeaseId);
-        await Instances.GrantedAsync(other.AcquireAsync("a", s_try, default));
-
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
-        await site.Observer.QueueIsAsync("b", 0);
-        await site.Observer.QueueIsAsync("a", 1);
-    });
+            Assert.False(network.IsFaultWaiting);
+            Assert.Empty(await site.Observer.ContendersAsync("b"));
+            LockGrant next = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
+            await HeldOnlyByAsync(site.Observer, next);
+        });
 
     [Fact]
-    public Task Waiters_whose_creation_was_not_answered_before_their_caller_left_are_removed() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        await using Coordination instance = site.StartWithoutUpkeep(network: network);
-        await Instances.GrantedAsync(site.Start().Locks.AcquireAsync("b", s_try, default));
-        using var hangUp = new CancellationTokenSource();
-        network.StallAtNext(RequestKind.Multi, s_stall);
-        Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, hangUp.Token);
-        await site.Observer.QueueIsAsync("b", 2);
+    public Task A_waiter_whose_session_expires_is_refused_and_never_granted() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(
+                o => o with { SessionTimeout = TimeSpan.FromSeconds(4), StoreDeadline = TimeSpan.FromSeconds(20) },
+                network
+            );
+            Locks other = site.Start().Locks;
+            LockGrant held = await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default));
+            Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
+            await site.Observer.QueueIsAsync("b", 2);
+            network.Stall(TimeSpan.FromSeconds(6));
 
-        await hangUp.CancelAsync();
+            await site.Observer.QueueIsAsync("b", 1);
+            await other.ReleaseAsync("b", held.LeaseId);
+            await Instances.GrantedAsync(other.AcquireAsync("a", s_try, default));
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        await site.Observer.QueueIsAsync("a", 0);
-        await site.Observer.QueueIsAsync("b", 1);
-    });
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
+            await site.Observer.QueueIsAsync("b", 0);
+            await site.Observer.QueueIsAsync("a", 1);
+        });
+
+    [Fact]
+    public Task Waiters_whose_creation_was_not_answered_before_their_caller_left_are_removed() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            await Instances.GrantedAsync(site.Start().Locks.AcquireAsync("b", s_try, default));
+            using var hangUp = new CancellationTokenSource();
+            network.StallAtNext(RequestKind.Multi, s_stall);
+            Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, hangUp.Token);
+            await site.Observer.QueueIsAsync("b", 2);
+
+            await hangUp.CancelAsync();
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+            await site.Observer.QueueIsAsync("a", 0);
+            await site.Observer.QueueIsAsync("b", 1);
+        });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_grant_that_was_not_answered_before_its_caller_left_is_given_back_on_all_locks(bool waited) => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        await using Coordination instance = site.StartWithoutUpkeep(network: network);
-        Locks other = site.Start().Locks;
-        LockGrant? held = waited ? await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default)) : null;
-        using var hangUp = new CancellationTokenSource();
-        // The nodes above are there: the next grant is not refused for want of them.
-        await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("other"), s_try, default));
-        Task<AcquireResult> acquiring;
-        if (held is not null)
+    public Task A_grant_that_was_not_answered_before_its_caller_left_is_given_back_on_all_locks(bool waited) =>
+        Scenario.PlayAsync(async site =>
         {
-            acquiring = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, hangUp.Token);
-            await site.PassAsync(s_moment);
-            network.StallAtNext(RequestKind.Multi, s_stall);
-            await other.ReleaseAsync("b", held.LeaseId);
-        }
-        else
-        {
-            network.StallAtNext(RequestKind.Multi, s_stall);
-            acquiring = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, hangUp.Token);
-        }
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            Locks other = site.Start().Locks;
+            LockGrant? held = waited ? await Instances.GrantedAsync(other.AcquireAsync("b", s_try, default)) : null;
+            using var hangUp = new CancellationTokenSource();
+            // The nodes above are there: the next grant is not refused for want of them.
+            await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("other"), s_try, default));
+            Task<AcquireResult> acquiring;
+            if (held is not null)
+            {
+                acquiring = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, hangUp.Token);
+                await site.PassAsync(s_moment);
+                network.StallAtNext(RequestKind.Multi, s_stall);
+                await other.ReleaseAsync("b", held.LeaseId);
+            }
+            else
+            {
+                network.StallAtNext(RequestKind.Multi, s_stall);
+                acquiring = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, hangUp.Token);
+            }
 
-        await Eventually.TrueAsync(
-            "it is granted",
-            async () => await site.Observer.QueueAsync("b") is { Holders: [{ Node: ['m', ..] }], Waiters: [] });
+            await Eventually.TrueAsync("it is granted", async () =>
+                await site.Observer.QueueAsync("b") is { Holders: [{ Node: ['m', ..] }], Waiters: [] }
+            );
 
-        await hangUp.CancelAsync();
+            await hangUp.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acquiring);
-        Assert.Single(await site.Observer.ContendersAsync("a"));
-        await site.Observer.QueueIsAsync("a", 0);
-        await site.Observer.QueueIsAsync("b", 0);
-    });
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acquiring);
+            Assert.Single(await site.Observer.ContendersAsync("a"));
+            await site.Observer.QueueIsAsync("a", 0);
+            await site.Observer.QueueIsAsync("b", 0);
+        });
 
     [Fact]
-    public Task A_grant_that_came_late_is_renewed_before_its_caller_is_told() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        // Without upkeep the next transaction is the grant.
-        await using Coordination instance = site.StartWithoutUpkeep(network: network);
-        var ttl = TimeSpan.FromSeconds(2);
-        await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("other"), s_try, default));
-        network.StallAtNext(RequestKind.Multi, ttl * 3 / 4);
-        Task<AcquireResult> acquiring = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try with { Ttl = ttl }, default);
-        await site.Observer.QueueIsAsync("b", 1);
+    public Task A_grant_that_came_late_is_renewed_before_its_caller_is_told() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            // Without upkeep the next transaction is the grant.
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            var ttl = TimeSpan.FromSeconds(2);
+            await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("other"), s_try, default));
+            network.StallAtNext(RequestKind.Multi, ttl * 3 / 4);
+            Task<AcquireResult> acquiring = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try with { Ttl = ttl }, default);
+            await site.Observer.QueueIsAsync("b", 1);
 
-        await GrantedAsync(acquiring);
+            await GrantedAsync(acquiring);
 
-        TimeSpan told = site.Now;
-        await site.Observer.QueueIsAsync("a", 0);
-        await site.Observer.QueueIsAsync("b", 0);
-        site.AssertTook(told, ttl);
-    });
+            TimeSpan told = site.Now;
+            await site.Observer.QueueIsAsync("a", 0);
+            await site.Observer.QueueIsAsync("b", 0);
+            site.AssertTook(told, ttl);
+        });
 
     [Fact]
-    public Task Without_ZooKeeper_a_call_is_refused_as_unavailable_within_the_deadline_and_does_nothing() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Coordination instance = site.Start(network: network);
-        var deadline = TimeSpan.FromSeconds(2.5);
-        LockGrant grant = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
-        network.Refuse(deadline * 4);
-        network.Cut();
-        await Eventually.TrueAsync("the loss is noticed", () => !instance.Status.Connected);
-
-        foreach (Func<Task> call in new Func<Task>[]
+    public Task Without_ZooKeeper_a_call_is_refused_as_unavailable_within_the_deadline_and_does_nothing() =>
+        Scenario.PlayAsync(async site =>
         {
-            () => instance.MultiLocks.AcquireAsync(Locks("c", "d"), s_wait, default),
-            () => instance.MultiLocks.RenewAsync(grant.LeaseId, null, null, default),
-            () => instance.MultiLocks.ReleaseAsync(grant.LeaseId, null),
-        })
-        {
-            TimeSpan called = site.Now;
-            await Assert.ThrowsAsync<StoreUnavailableException>(call);
-            site.AssertTook(called, deadline);
-        }
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            var deadline = TimeSpan.FromSeconds(2.5);
+            LockGrant grant = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
+            network.Refuse(deadline * 4);
+            network.Cut();
+            await Eventually.TrueAsync("the loss is noticed", () => !instance.Status.Connected);
 
-        await Eventually.TrueAsync("the instance is back", () => instance.Status.Connected);
-        await HeldOnlyByAsync(site.Observer, grant);
-        Assert.Empty(await site.Observer.ContendersAsync("c"));
-    });
+            foreach (
+                Func<Task> call in new Func<Task>[]
+                {
+                    () => instance.MultiLocks.AcquireAsync(Locks("c", "d"), s_wait, default),
+                    () => instance.MultiLocks.RenewAsync(grant.LeaseId, null, null, default),
+                    () => instance.MultiLocks.ReleaseAsync(grant.LeaseId, null),
+                }
+            )
+            {
+                TimeSpan called = site.Now;
+                await Assert.ThrowsAsync<StoreUnavailableException>(call);
+                site.AssertTook(called, deadline);
+            }
+
+            await Eventually.TrueAsync("the instance is back", () => instance.Status.Connected);
+            await HeldOnlyByAsync(site.Observer, grant);
+            Assert.Empty(await site.Observer.ContendersAsync("c"));
+        });
 
     [Fact]
-    public Task Who_is_granted_a_lock_by_a_release_that_is_answered_too_late_hears_of_it() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        await using Coordination instance = site.StartWithoutUpkeep(network: network);
-        LockGrant held = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
-        Task<AcquireResult> next = instance.Locks.AcquireAsync("a", s_wait with { Wait = TimeSpan.FromMinutes(10) }, default);
-        await site.PassAsync(2 * s_stall);
-        network.StallAtNext(RequestKind.Multi, 2.8 * s_stall);
+    public Task Who_is_granted_a_lock_by_a_release_that_is_answered_too_late_hears_of_it() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination instance = site.StartWithoutUpkeep(network: network);
+            LockGrant held = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
+            Task<AcquireResult> next = instance.Locks.AcquireAsync("a", s_wait with { Wait = TimeSpan.FromMinutes(10) }, default);
+            await site.PassAsync(2 * s_stall);
+            network.StallAtNext(RequestKind.Multi, 2.8 * s_stall);
 
-        await Assert.ThrowsAsync<EffectUnknownException>(() => instance.MultiLocks.ReleaseAsync(held.LeaseId, null));
-        await site.PassAsync(TimeSpan.FromMinutes(1));
+            await Assert.ThrowsAsync<EffectUnknownException>(() => instance.MultiLocks.ReleaseAsync(held.LeaseId, null));
+            await site.PassAsync(TimeSpan.FromMinutes(1));
 
-        Assert.True(next.IsCompleted);
-        Assert.IsType<AcquireResult.Granted>(await next);
-    });
+            Assert.True(next.IsCompleted);
+            Assert.IsType<AcquireResult.Granted>(await next);
+        });
 
     private static async Task HeldOnlyByAsync(ZooKeeperClient observer, LockGrant grant)
     {

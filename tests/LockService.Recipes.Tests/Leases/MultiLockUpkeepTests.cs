@@ -16,81 +16,89 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
     public async Task DisposeAsync() => await _instances.DisposeAsync();
 
     [Fact]
-    public Task A_lease_whose_instance_is_gone_can_be_renewed_and_ends_on_all_locks_in_its_time() => Scenario.PlayAsync(async site =>
-    {
-        Coordination granting = site.Start();
-        Coordination staying = site.Start();
-        LockGrant grant = await GrantedAsync(granting.MultiLocks.AcquireAsync(Locks("a", "b"), s_try with { Ttl = TimeSpan.FromSeconds(2) }, default));
-        await Eventually.TrueAsync("the other instance is there", () => staying.Status.Connected);
-
-        await granting.DisposeAsync();
-
-        Assert.NotNull(await staying.MultiLocks.RenewAsync(grant.LeaseId, null, null, default));
-        TimeSpan renewed = site.Now;
-        await site.Observer.QueueIsAsync("a", 0);
-        Assert.Empty(await site.Observer.ContendersAsync("b"));
-        site.AssertTook(renewed, TimeSpan.FromSeconds(2));
-    });
-
-    [Fact]
-    public Task A_lease_that_only_a_waiter_for_one_of_its_other_locks_has_seen_ends() => Scenario.PlayAsync(async site =>
-    {
-        Coordination granting = site.Start();
-        Coordination waiting = site.Start(options => options with { SweepInterval = TimeSpan.FromHours(1) });
-        LockGrant grant = await GrantedAsync(granting.MultiLocks.AcquireAsync(Locks("a", "b"), s_try with { Ttl = TimeSpan.FromSeconds(2) }, default));
-        TimeSpan came = site.Now;
-        Task<AcquireResult> behind = waiting.Locks.AcquireAsync("b", s_wait, default);
-        await site.Observer.QueueIsAsync("b", 2);
-
-        await granting.DisposeAsync();
-
-        Assert.True((await Instances.GrantedAsync(behind)).FencingToken > grant.FencingToken);
-        Assert.Empty(await site.Observer.ContendersAsync("a"));
-        site.AssertTook(came, TimeSpan.FromSeconds(2));
-    });
-
-    [Fact]
-    public Task A_lease_ends_in_its_time_although_only_a_waiter_that_waits_for_another_lock_first_has_seen_it() => Scenario.PlayAsync(async site =>
-    {
-        await using Coordination waiting = site.StartWithoutUpkeep();
-        TimeSpan came;
-        await using (Coordination granting = site.StartWithoutUpkeep())
+    public Task A_lease_whose_instance_is_gone_can_be_renewed_and_ends_on_all_locks_in_its_time() =>
+        Scenario.PlayAsync(async site =>
         {
-            await Instances.GrantedAsync(waiting.Locks.AcquireAsync("a", s_try with { Ttl = TimeSpan.FromMinutes(10) }, default));
-            await Instances.GrantedAsync(granting.Locks.AcquireAsync("b", s_try with { Ttl = TimeSpan.FromSeconds(3) }, default));
-            came = site.Now;
-            _ = waiting.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
-            await site.Observer.QueueIsAsync("b", 2);
-        }
+            Coordination granting = site.Start();
+            Coordination staying = site.Start();
+            LockGrant grant = await GrantedAsync(
+                granting.MultiLocks.AcquireAsync(Locks("a", "b"), s_try with { Ttl = TimeSpan.FromSeconds(2) }, default)
+            );
+            await Eventually.TrueAsync("the other instance is there", () => staying.Status.Connected);
 
-        await site.Observer.QueueIsAsync("b", 1);
-        Assert.Equal(2, (await site.Observer.ContendersAsync("a")).Count);
-        site.AssertTook(came, TimeSpan.FromSeconds(3));
-    });
+            await granting.DisposeAsync();
+
+            Assert.NotNull(await staying.MultiLocks.RenewAsync(grant.LeaseId, null, null, default));
+            TimeSpan renewed = site.Now;
+            await site.Observer.QueueIsAsync("a", 0);
+            Assert.Empty(await site.Observer.ContendersAsync("b"));
+            site.AssertTook(renewed, TimeSpan.FromSeconds(2));
+        });
 
     [Fact]
-    public Task Places_of_an_instance_that_is_gone_do_not_block_any_of_the_locks() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        var timeout = TimeSpan.FromSeconds(4);
-        Coordination dying = site.Start(o => o with { SessionTimeout = timeout, StoreDeadline = TimeSpan.FromSeconds(20) }, network);
-        Coordination staying = site.Start();
-        LockGrant held = await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", s_try, default));
-        Task<AcquireResult> dead = dying.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
-        await site.Observer.QueueIsAsync("b", 1);
-        Task<AcquireResult> next = staying.MultiLocks.AcquireAsync(Locks("b", "a"), s_wait, default);
-        await site.Observer.QueueIsAsync("b", 2);
+    public Task A_lease_that_only_a_waiter_for_one_of_its_other_locks_has_seen_ends() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination granting = site.Start();
+            Coordination waiting = site.Start(options => options with { SweepInterval = TimeSpan.FromHours(1) });
+            LockGrant grant = await GrantedAsync(
+                granting.MultiLocks.AcquireAsync(Locks("a", "b"), s_try with { Ttl = TimeSpan.FromSeconds(2) }, default)
+            );
+            TimeSpan came = site.Now;
+            Task<AcquireResult> behind = waiting.Locks.AcquireAsync("b", s_wait, default);
+            await site.Observer.QueueIsAsync("b", 2);
 
-        // As if the process had been killed: nothing of it reaches ZooKeeper any more.
-        network.Refuse(timeout * 2);
-        network.Cut();
-        await staying.Locks.ReleaseAsync("a", held.LeaseId);
+            await granting.DisposeAsync();
 
-        Assert.True((await GrantedAsync(next)).FencingToken > held.FencingToken);
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => dead);
-        await site.Observer.QueueIsAsync("a", 1);
-        await site.Observer.QueueIsAsync("b", 1);
-    });
+            Assert.True((await Instances.GrantedAsync(behind)).FencingToken > grant.FencingToken);
+            Assert.Empty(await site.Observer.ContendersAsync("a"));
+            site.AssertTook(came, TimeSpan.FromSeconds(2));
+        });
+
+    [Fact]
+    public Task A_lease_ends_in_its_time_although_only_a_waiter_that_waits_for_another_lock_first_has_seen_it() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination waiting = site.StartWithoutUpkeep();
+            TimeSpan came;
+            await using (Coordination granting = site.StartWithoutUpkeep())
+            {
+                await Instances.GrantedAsync(waiting.Locks.AcquireAsync("a", s_try with { Ttl = TimeSpan.FromMinutes(10) }, default));
+                await Instances.GrantedAsync(granting.Locks.AcquireAsync("b", s_try with { Ttl = TimeSpan.FromSeconds(3) }, default));
+                came = site.Now;
+                _ = waiting.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
+                await site.Observer.QueueIsAsync("b", 2);
+            }
+
+            await site.Observer.QueueIsAsync("b", 1);
+            Assert.Equal(2, (await site.Observer.ContendersAsync("a")).Count);
+            site.AssertTook(came, TimeSpan.FromSeconds(3));
+        });
+
+    [Fact]
+    public Task Places_of_an_instance_that_is_gone_do_not_block_any_of_the_locks() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            var timeout = TimeSpan.FromSeconds(4);
+            Coordination dying = site.Start(o => o with { SessionTimeout = timeout, StoreDeadline = TimeSpan.FromSeconds(20) }, network);
+            Coordination staying = site.Start();
+            LockGrant held = await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", s_try, default));
+            Task<AcquireResult> dead = dying.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default);
+            await site.Observer.QueueIsAsync("b", 1);
+            Task<AcquireResult> next = staying.MultiLocks.AcquireAsync(Locks("b", "a"), s_wait, default);
+            await site.Observer.QueueIsAsync("b", 2);
+
+            // As if the process had been killed: nothing of it reaches ZooKeeper any more.
+            network.Refuse(timeout * 2);
+            network.Cut();
+            await staying.Locks.ReleaseAsync("a", held.LeaseId);
+
+            Assert.True((await GrantedAsync(next)).FencingToken > held.FencingToken);
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => dead);
+            await site.Observer.QueueIsAsync("a", 1);
+            await site.Observer.QueueIsAsync("b", 1);
+        });
 
     [Theory]
     [InlineData(true)]
@@ -118,22 +126,23 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
     [InlineData("expiry")]
     [InlineData("release")]
     [InlineData("release elsewhere")]
-    public Task A_lease_of_which_a_holder_was_removed_past_the_service_ends_all_the_same(string end) => Scenario.PlayAsync(async site =>
-    {
-        Coordination instance = site.Start();
-        var ttl = TimeSpan.FromSeconds(end == "expiry" ? 1 : 60);
-        LockGrant grant = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b", "c"), s_try with { Ttl = ttl }, default));
-        await site.Observer.DeleteAsync($"/lockservice/locks/b/{Assert.Single(await site.Observer.ContendersAsync("b"))}");
-
-        if (end != "expiry")
+    public Task A_lease_of_which_a_holder_was_removed_past_the_service_ends_all_the_same(string end) =>
+        Scenario.PlayAsync(async site =>
         {
-            Coordination releasing = end == "release" ? instance : site.Start();
-            Assert.True(await releasing.MultiLocks.ReleaseAsync(grant.LeaseId, null));
-        }
+            Coordination instance = site.Start();
+            var ttl = TimeSpan.FromSeconds(end == "expiry" ? 1 : 60);
+            LockGrant grant = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b", "c"), s_try with { Ttl = ttl }, default));
+            await site.Observer.DeleteAsync($"/lockservice/locks/b/{Assert.Single(await site.Observer.ContendersAsync("b"))}");
 
-        await site.Observer.QueueIsAsync("a", 0);
-        Assert.Empty(await site.Observer.ContendersAsync("c"));
-    });
+            if (end != "expiry")
+            {
+                Coordination releasing = end == "release" ? instance : site.Start();
+                Assert.True(await releasing.MultiLocks.ReleaseAsync(grant.LeaseId, null));
+            }
+
+            await site.Observer.QueueIsAsync("a", 0);
+            Assert.Empty(await site.Observer.ContendersAsync("c"));
+        });
 
     [Theory]
     [InlineData("a", 0)]
@@ -159,30 +168,33 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
     }
 
     [Fact]
-    public Task A_lease_that_ran_out_closes_all_its_locks_for_the_time_that_was_asked_for() => Scenario.PlayAsync(async site =>
-    {
-        Coordination instance = site.Start();
-        AcquireOptions options = s_try with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromSeconds(2) };
-        await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), options, default));
-        TimeSpan granted = site.Now;
-        await Eventually.TrueAsync("the lease has ended", async () => (await instance.Locks.GetAsync("a", default)).Holders.Count == 0);
-        site.AssertTook(granted, options.Ttl);
+    public Task A_lease_that_ran_out_closes_all_its_locks_for_the_time_that_was_asked_for() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            AcquireOptions options = s_try with { Ttl = TimeSpan.FromSeconds(1), LockDelay = TimeSpan.FromSeconds(2) };
+            await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), options, default));
+            TimeSpan granted = site.Now;
+            await Eventually.TrueAsync("the lease has ended", async () => (await instance.Locks.GetAsync("a", default)).Holders.Count == 0);
+            site.AssertTook(granted, options.Ttl);
 
-        var refused = Assert.IsType<AcquireResult.Held>(await instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
-        LockGrant next = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default));
+            var refused = Assert.IsType<AcquireResult.Held>(await instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
+            LockGrant next = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, default));
 
-        site.AssertTook(granted, options.Ttl + options.LockDelay);
-        Assert.All(refused.States, state => Assert.NotNull(state.Closed));
-        Assert.InRange(refused.RetryAfter, TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(2));
-        await instance.MultiLocks.ReleaseAsync(next.LeaseId, null);
-        await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
-    });
+            site.AssertTook(granted, options.Ttl + options.LockDelay);
+            Assert.All(refused.States, state => Assert.NotNull(state.Closed));
+            Assert.InRange(refused.RetryAfter, TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(2));
+            await instance.MultiLocks.ReleaseAsync(next.LeaseId, null);
+            await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_try, default));
+        });
 
     [Fact]
     public async Task A_lease_of_which_a_holder_was_removed_past_the_service_can_be_broken()
     {
         Coordination instance = _instances.Start();
-        await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("a", "b", "c"), s_try with { LockDelay = TimeSpan.FromSeconds(60) }, default));
+        await GrantedAsync(
+            instance.MultiLocks.AcquireAsync(Locks("a", "b", "c"), s_try with { LockDelay = TimeSpan.FromSeconds(60) }, default)
+        );
         await _instances.Observer.DeleteAsync($"/lockservice/locks/b/{Assert.Single(await _instances.ContendersAsync("b"))}");
 
         await instance.Locks.ForceReleaseAsync("c", new ForceReleaseOptions { Caller = "test" });
@@ -194,19 +206,24 @@ public sealed class MultiLockUpkeepTests(ZooKeeperFixture zooKeeper) : IClassFix
     }
 
     [Fact]
-    public Task Locks_that_were_used_once_leave_nothing_behind() => Scenario.PlayAsync(async site =>
-    {
-        MultiLocks locks = site.Start().MultiLocks;
-        await Task.WhenAll(Enumerable.Range(0, 50).Select(async i =>
+    public Task Locks_that_were_used_once_leave_nothing_behind() =>
+        Scenario.PlayAsync(async site =>
         {
-            LockGrant grant = await GrantedAsync(locks.AcquireAsync(Locks($"once-{i}", $"twice-{i / 2}"), s_wait, default));
-            await locks.ReleaseAsync(grant.LeaseId, null);
-        }));
+            MultiLocks locks = site.Start().MultiLocks;
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 50)
+                    .Select(async i =>
+                    {
+                        LockGrant grant = await GrantedAsync(locks.AcquireAsync(Locks($"once-{i}", $"twice-{i / 2}"), s_wait, default));
+                        await locks.ReleaseAsync(grant.LeaseId, null);
+                    })
+            );
 
-        await site.PassAsync(TimeSpan.FromMinutes(1.1));
+            await site.PassAsync(TimeSpan.FromMinutes(1.1));
 
-        Assert.Empty((await site.Observer.GetChildrenAsync("/lockservice/locks"))!.Names);
-    });
+            Assert.Empty((await site.Observer.GetChildrenAsync("/lockservice/locks"))!.Names);
+        });
 
     private static LockMember[] Locks(params string[] names) => MultiLockTests.Locks(names);
 

@@ -15,73 +15,105 @@ public sealed class PriorityTests
     [InlineData("lock")]
     [InlineData("semaphore")]
     [InlineData("election")]
-    public Task The_highest_is_served_first_and_within_each_priority_who_came_first(string kind) => Scenario.PlayAsync(async site =>
-    {
-        Coordination[] instances = [site.Start(), site.Start()];
-        Func<Task> release = await HoldAsync(instances[0], kind, "old", 0);
-        var served = new List<string>();
-        var all = new List<Task>();
-        foreach ((string name, int priority) in s_callers)
+    public Task The_highest_is_served_first_and_within_each_priority_who_came_first(string kind) =>
+        Scenario.PlayAsync(async site =>
         {
-            all.Add(ServeAsync(instances[all.Count % 2], name, priority));
-            await site.PassAsync(s_moment);
-        }
-
-        IReadOnlyList<string> waiting = await WaitingAsync(instances[0], kind);
-        await release();
-        await Task.WhenAll(all);
-
-        Assert.Equal(["d", "b", "e", "a", "c"], waiting);
-        Assert.Equal(waiting, served);
-
-        async Task ServeAsync(Coordination instance, string name, int priority)
-        {
-            Func<Task> giveBack = await HoldAsync(instance, kind, name, priority);
-            served.Add(name);
-            await giveBack();
-        }
-    });
-
-    [Fact]
-    public Task Who_waits_for_several_locks_comes_through_although_others_with_a_higher_priority_come_all_the_time() => Scenario.PlayAsync(async site =>
-    {
-        Coordination[] instances = [site.Start(), site.Start()];
-        bool isOver = false;
-        int served = 0;
-        string[] names = ["x", "y", "z"];
-        Task[] busy = [.. Enumerable.Range(0, 12).Select(async number =>
-        {
-            Locks locks = instances[number % 2].Locks;
-            while (!isOver)
+            Coordination[] instances = [site.Start(), site.Start()];
+            Func<Task> release = await HoldAsync(instances[0], kind, "old", 0);
+            var served = new List<string>();
+            var all = new List<Task>();
+            foreach ((string name, int priority) in s_callers)
             {
-                string name = names[number % 3];
-                LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync(name, For($"single {number}", 1 + (number % 9)), default));
-                served++;
-                await locks.ReleaseAsync(name, grant.LeaseId);
+                all.Add(ServeAsync(instances[all.Count % 2], name, priority));
+                await site.PassAsync(s_moment);
             }
-        })];
-        await site.PassAsync(s_moment);
-        int before = served;
 
-        await Task.WhenAll(Enumerable.Range(0, 4).Select(async number =>
-        {
-            LockMember[] wanted = [.. names.Concat(names).Skip(number).Take(2 + (number % 2)).Select(name => new LockMember(name, LockMode.Exclusive))];
-            LockGrant grant = await Instances.GrantedAsync(instances[number % 2].MultiLocks.AcquireAsync(wanted, For($"several {number}", 0), default));
-            await instances[number % 2].MultiLocks.ReleaseAsync(grant.LeaseId, null);
-        }));
-        int needed = served - before;
-        isOver = true;
-        await Task.WhenAll(busy);
+            IReadOnlyList<string> waiting = await WaitingAsync(instances[0], kind);
+            await release();
+            await Task.WhenAll(all);
 
-        // Each of the four is overtaken nine times at each lock, and some more go before it is its turn at all of them.
-        Assert.InRange(needed, 4, 4 * 3 * 12);
-    });
+            Assert.Equal(["d", "b", "e", "a", "c"], waiting);
+            Assert.Equal(waiting, served);
+
+            async Task ServeAsync(Coordination instance, string name, int priority)
+            {
+                Func<Task> giveBack = await HoldAsync(instance, kind, name, priority);
+                served.Add(name);
+                await giveBack();
+            }
+        });
 
     [Fact]
-    public Task Several_locks_at_once_have_no_priority() => Scenario.PlayAsync(async site =>
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => site.Start().MultiLocks.AcquireAsync([new LockMember("x", LockMode.Exclusive)], For("a", 1), default)));
+    public Task Who_waits_for_several_locks_comes_through_although_others_with_a_higher_priority_come_all_the_time() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination[] instances = [site.Start(), site.Start()];
+            bool isOver = false;
+            int served = 0;
+            string[] names = ["x", "y", "z"];
+            Task[] busy =
+            [
+                .. Enumerable
+                    .Range(0, 12)
+                    .Select(async number =>
+                    {
+                        Locks locks = instances[number % 2].Locks;
+                        while (!isOver)
+                        {
+                            string name = names[number % 3];
+                            LockGrant grant = await Instances.GrantedAsync(
+                                locks.AcquireAsync(name, For($"single {number}", 1 + (number % 9)), default)
+                            );
+                            served++;
+                            await locks.ReleaseAsync(name, grant.LeaseId);
+                        }
+                    }),
+            ];
+            await site.PassAsync(s_moment);
+            int before = served;
 
-    private static AcquireOptions For(string owner, int priority) => new() { Owner = owner, Priority = priority, Wait = TimeSpan.FromMinutes(1) };
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 4)
+                    .Select(async number =>
+                    {
+                        LockMember[] wanted =
+                        [
+                            .. names
+                                .Concat(names)
+                                .Skip(number)
+                                .Take(2 + (number % 2))
+                                .Select(name => new LockMember(name, LockMode.Exclusive)),
+                        ];
+                        LockGrant grant = await Instances.GrantedAsync(
+                            instances[number % 2].MultiLocks.AcquireAsync(wanted, For($"several {number}", 0), default)
+                        );
+                        await instances[number % 2].MultiLocks.ReleaseAsync(grant.LeaseId, null);
+                    })
+            );
+            int needed = served - before;
+            isOver = true;
+            await Task.WhenAll(busy);
+
+            // Each of the four is overtaken nine times at each lock, and some more go before it is its turn at all of them.
+            Assert.InRange(needed, 4, 4 * 3 * 12);
+        });
+
+    [Fact]
+    public Task Several_locks_at_once_have_no_priority() =>
+        Scenario.PlayAsync(async site =>
+            await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+                site.Start().MultiLocks.AcquireAsync([new LockMember("x", LockMode.Exclusive)], For("a", 1), default)
+            )
+        );
+
+    private static AcquireOptions For(string owner, int priority) =>
+        new()
+        {
+            Owner = owner,
+            Priority = priority,
+            Wait = TimeSpan.FromMinutes(1),
+        };
 
     /// <returns>Gives it back.</returns>
     private static async Task<Func<Task>> HoldAsync(Coordination instance, string kind, string name, int priority)
@@ -93,20 +125,42 @@ public sealed class PriorityTests
                 LockGrant grant = await Instances.GrantedAsync(instance.Locks.AcquireAsync("it", options, default));
                 return () => instance.Locks.ReleaseAsync("it", grant.LeaseId);
             case "semaphore":
-                var permits = Assert.IsType<PermitResult.Granted>(await instance.Semaphores.AcquireAsync(
-                    "it", new PermitOptions { Owner = name, Priority = priority, Wait = options.Wait, Limit = 1 }, default));
+                var permits = Assert.IsType<PermitResult.Granted>(
+                    await instance.Semaphores.AcquireAsync(
+                        "it",
+                        new PermitOptions
+                        {
+                            Owner = name,
+                            Priority = priority,
+                            Wait = options.Wait,
+                            Limit = 1,
+                        },
+                        default
+                    )
+                );
                 return () => instance.Semaphores.ReleaseAsync("it", permits.Grant.LeaseId, null);
             default:
-                var lead = Assert.IsType<CampaignResult.Elected>(await instance.Elections.CampaignAsync(
-                    "it", new CampaignOptions { Candidate = name, Priority = priority, Wait = options.Wait }, default));
+                var lead = Assert.IsType<CampaignResult.Elected>(
+                    await instance.Elections.CampaignAsync(
+                        "it",
+                        new CampaignOptions
+                        {
+                            Candidate = name,
+                            Priority = priority,
+                            Wait = options.Wait,
+                        },
+                        default
+                    )
+                );
                 return () => instance.Elections.ResignAsync("it", lead.Leadership.LeaseId, null, null);
         }
     }
 
-    private static async Task<IReadOnlyList<string>> WaitingAsync(Coordination instance, string kind) => kind switch
-    {
-        "lock" => [.. (await instance.Locks.GetAsync("it", default)).Waiters.Select(one => one.Owner)],
-        "semaphore" => [.. (await instance.Semaphores.GetAsync("it", default))!.Waiters.Select(one => one.Owner)],
-        _ => (await instance.Elections.GetAsync("it", default)).Candidates,
-    };
+    private static async Task<IReadOnlyList<string>> WaitingAsync(Coordination instance, string kind) =>
+        kind switch
+        {
+            "lock" => [.. (await instance.Locks.GetAsync("it", default)).Waiters.Select(one => one.Owner)],
+            "semaphore" => [.. (await instance.Semaphores.GetAsync("it", default))!.Waiters.Select(one => one.Owner)],
+            _ => (await instance.Elections.GetAsync("it", default)).Candidates,
+        };
 }

@@ -9,192 +9,226 @@ namespace LockService.Recipes.Tests;
 public sealed class RepeatedWaiterTests
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
-    private static readonly AcquireOptions s_wait = new() { Owner = "holder", Ttl = TimeSpan.FromHours(1), Wait = TimeSpan.FromMinutes(10) };
+    private static readonly AcquireOptions s_wait = new()
+    {
+        Owner = "holder",
+        Ttl = TimeSpan.FromHours(1),
+        Wait = TimeSpan.FromMinutes(10),
+    };
 
     [Fact]
-    public Task A_grant_that_crosses_the_end_of_the_connection_lasts_one_lease() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination near, Coordination far) = (site.Start(), site.StartDistant(1, latencyMs: 20)[0]);
-        LockGrant held = await Instances.GrantedAsync(near.Locks.AcquireAsync("a", s_wait, default));
-        using var connection = new CancellationTokenSource();
-        Task<AcquireResult> broken = far.Locks.AcquireAsync("a", Keyed("ann") with { Ttl = s_second }, connection.Token);
-        await site.PassAsync(s_second);
-        Task<AcquireResult> behind = near.Locks.AcquireAsync("a", s_wait, default);
-        await site.PassAsync(2 * s_second);
-
-        await near.Locks.ReleaseAsync("a", held.LeaseId);
-        TimeSpan granted = site.Now;
-        await connection.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => broken);
-        await behind;
-
-        Assert.InRange(site.Now - granted, s_second, 2 * s_second);
-    });
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public Task A_repetition_that_travels_with_the_grant_to_the_first_request_is_told_of_that_lease(bool isBeforeRelease) => Scenario.PlayAsync(async site =>
-    {
-        (Coordination first, Coordination second) = (site.Start(), site.Start());
-        LockGrant held = await Instances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
-        _ = first.Locks.AcquireAsync("a", Keyed("ann"), default);
-        await site.PassAsync(s_second);
-        _ = second.Locks.AcquireAsync("a", s_wait with { Owner = "bob" }, default);
-        await site.PassAsync(s_second);
-
-        // The line is busy, so that both changes are in its next write.
-        Task<AcquireResult> again;
-        using (second.Held.Of(LeaseKind.Lock).Queues.Borrow("a").Join())
+    public Task A_grant_that_crosses_the_end_of_the_connection_lasts_one_lease() =>
+        Scenario.PlayAsync(async site =>
         {
-            _ = isBeforeRelease ? null : second.Locks.ReleaseAsync("a", held.LeaseId);
-            again = second.Locks.AcquireAsync("a", Keyed("ann"), default);
-            await site.PassAsync(s_second / 10);
-            _ = isBeforeRelease ? second.Locks.ReleaseAsync("a", held.LeaseId) : null;
-        }
+            (Coordination near, Coordination far) = (site.Start(), site.StartDistant(1, latencyMs: 20)[0]);
+            LockGrant held = await Instances.GrantedAsync(near.Locks.AcquireAsync("a", s_wait, default));
+            using var connection = new CancellationTokenSource();
+            Task<AcquireResult> broken = far.Locks.AcquireAsync("a", Keyed("ann") with { Ttl = s_second }, connection.Token);
+            await site.PassAsync(s_second);
+            Task<AcquireResult> behind = near.Locks.AcquireAsync("a", s_wait, default);
+            await site.PassAsync(2 * s_second);
 
-        await site.PassAsync(30 * s_second);
+            await near.Locks.ReleaseAsync("a", held.LeaseId);
+            TimeSpan granted = site.Now;
+            await connection.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => broken);
+            await behind;
 
-        Assert.Equal("ann", Assert.Single((await second.Locks.GetAsync("a", default)).Holders).Owner);
-        Assert.True(again.IsCompleted);
-        Assert.IsType<AcquireResult.Granted>(await again);
-    });
-
-    [Fact]
-    public Task Who_asks_again_for_two_locks_before_the_broken_connection_is_noticed_keeps_both_places() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination first, Coordination second) = (site.Start(), site.Start());
-        LockGrant held = await Instances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
-        using var connection = new CancellationTokenSource();
-        _ = first.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), connection.Token);
-        await site.PassAsync(s_second);
-        Task<AcquireResult> behind = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), s_wait with { Owner = "bob" }, default);
-        await site.PassAsync(s_second);
-        Task<AcquireResult> again = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), default);
-        await site.PassAsync(s_second);
-        await connection.CancelAsync();
-        await site.PassAsync(15 * s_second);
-
-        await second.Locks.ReleaseAsync("b", held.LeaseId);
-        await site.PassAsync(120 * s_second);
-
-        Assert.Equal((true, false), (again.IsCompleted, behind.IsCompleted));
-        Assert.IsType<AcquireResult.Granted>(await again);
-    });
-
-    [Fact]
-    public Task Two_requests_for_two_locks_under_one_key_are_told_of_the_same_lease() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination first, Coordination second) = (site.Start(), site.Start());
-        LockGrant held = await Instances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
-        Task<AcquireResult> one = first.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), default);
-        await site.PassAsync(s_second);
-        Task<AcquireResult> other = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), default);
-        await site.PassAsync(s_second);
-
-        await second.Locks.ReleaseAsync("b", held.LeaseId);
-        await site.PassAsync(s_second);
-
-        Assert.True(one.IsCompleted && other.IsCompleted);
-        Assert.Equal((await Instances.GrantedAsync(one)).LeaseId, (await Instances.GrantedAsync(other)).LeaseId);
-    });
+            Assert.InRange(site.Now - granted, s_second, 2 * s_second);
+        });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_key_that_is_used_again_for_other_locks_takes_no_place_and_blocks_nobody(bool isNoticedBefore) => Scenario.PlayAsync(async site =>
-    {
-        (Coordination first, Coordination second) = (site.Start(), site.Start());
-        LockGrant held = await Instances.GrantedAsync(second.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b", "c"), s_wait, default));
-        using var connection = new CancellationTokenSource();
-        _ = first.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), connection.Token);
-        await site.PassAsync(s_second);
-        Task<AcquireResult> behind = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("b", "c"), s_wait with { Owner = "bob" }, default);
-        await (isNoticedBefore ? connection.CancelAsync() : Task.CompletedTask);
-        await site.PassAsync(s_second);
-        _ = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("b", "c"), Keyed("ann", body: 1), default);
-        await site.PassAsync(s_second);
-        await connection.CancelAsync();
-        await site.PassAsync(s_second);
+    public Task A_repetition_that_travels_with_the_grant_to_the_first_request_is_told_of_that_lease(bool isBeforeRelease) =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            LockGrant held = await Instances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
+            _ = first.Locks.AcquireAsync("a", Keyed("ann"), default);
+            await site.PassAsync(s_second);
+            _ = second.Locks.AcquireAsync("a", s_wait with { Owner = "bob" }, default);
+            await site.PassAsync(s_second);
 
-        await second.MultiLocks.ReleaseAsync(held.LeaseId, null);
-        await site.PassAsync(120 * s_second);
+            // The line is busy, so that both changes are in its next write.
+            Task<AcquireResult> again;
+            using (second.Held.Of(LeaseKind.Lock).Queues.Borrow("a").Join())
+            {
+                _ = isBeforeRelease ? null : second.Locks.ReleaseAsync("a", held.LeaseId);
+                again = second.Locks.AcquireAsync("a", Keyed("ann"), default);
+                await site.PassAsync(s_second / 10);
+                _ = isBeforeRelease ? second.Locks.ReleaseAsync("a", held.LeaseId) : null;
+            }
 
-        Assert.True(behind.IsCompletedSuccessfully);
-    });
+            await site.PassAsync(30 * s_second);
+
+            Assert.Equal("ann", Assert.Single((await second.Locks.GetAsync("a", default)).Holders).Owner);
+            Assert.True(again.IsCompleted);
+            Assert.IsType<AcquireResult.Granted>(await again);
+        });
 
     [Fact]
-    public Task A_waiter_whose_key_was_used_for_another_lock_meanwhile_hears_of_it_when_its_turn_comes() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination first, Coordination second) = (site.Start(), site.Start());
-        LockGrant held = await Instances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
-        Task<AcquireResult> waiting = first.Locks.AcquireAsync("a", Keyed("ann"), default);
-        await site.PassAsync(s_second);
-        await Instances.GrantedAsync(second.Locks.AcquireAsync("b", Keyed("ann", body: 1), default));
+    public Task Who_asks_again_for_two_locks_before_the_broken_connection_is_noticed_keeps_both_places() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            LockGrant held = await Instances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
+            using var connection = new CancellationTokenSource();
+            _ = first.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), connection.Token);
+            await site.PassAsync(s_second);
+            Task<AcquireResult> behind = second.MultiLocks.AcquireAsync(
+                MultiLockTests.Locks("a", "b"),
+                s_wait with
+                {
+                    Owner = "bob",
+                },
+                default
+            );
+            await site.PassAsync(s_second);
+            Task<AcquireResult> again = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), default);
+            await site.PassAsync(s_second);
+            await connection.CancelAsync();
+            await site.PassAsync(15 * s_second);
 
-        await second.Locks.ReleaseAsync("a", held.LeaseId);
-        await site.PassAsync(30 * s_second);
+            await second.Locks.ReleaseAsync("b", held.LeaseId);
+            await site.PassAsync(120 * s_second);
 
-        Assert.Empty(await site.Observer.ContendersAsync("a"));
-        Assert.True(waiting.IsCompleted);
-        await Assert.ThrowsAsync<IdempotencyMismatchException>(() => waiting);
-    });
+            Assert.Equal((true, false), (again.IsCompleted, behind.IsCompleted));
+            Assert.IsType<AcquireResult.Granted>(await again);
+        });
+
+    [Fact]
+    public Task Two_requests_for_two_locks_under_one_key_are_told_of_the_same_lease() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            LockGrant held = await Instances.GrantedAsync(second.Locks.AcquireAsync("b", s_wait, default));
+            Task<AcquireResult> one = first.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), default);
+            await site.PassAsync(s_second);
+            Task<AcquireResult> other = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), default);
+            await site.PassAsync(s_second);
+
+            await second.Locks.ReleaseAsync("b", held.LeaseId);
+            await site.PassAsync(s_second);
+
+            Assert.True(one.IsCompleted && other.IsCompleted);
+            Assert.Equal((await Instances.GrantedAsync(one)).LeaseId, (await Instances.GrantedAsync(other)).LeaseId);
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_key_that_is_used_again_for_other_locks_takes_no_place_and_blocks_nobody(bool isNoticedBefore) =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            LockGrant held = await Instances.GrantedAsync(
+                second.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b", "c"), s_wait, default)
+            );
+            using var connection = new CancellationTokenSource();
+            _ = first.MultiLocks.AcquireAsync(MultiLockTests.Locks("a", "b"), Keyed("ann"), connection.Token);
+            await site.PassAsync(s_second);
+            Task<AcquireResult> behind = second.MultiLocks.AcquireAsync(
+                MultiLockTests.Locks("b", "c"),
+                s_wait with
+                {
+                    Owner = "bob",
+                },
+                default
+            );
+            await (isNoticedBefore ? connection.CancelAsync() : Task.CompletedTask);
+            await site.PassAsync(s_second);
+            _ = second.MultiLocks.AcquireAsync(MultiLockTests.Locks("b", "c"), Keyed("ann", body: 1), default);
+            await site.PassAsync(s_second);
+            await connection.CancelAsync();
+            await site.PassAsync(s_second);
+
+            await second.MultiLocks.ReleaseAsync(held.LeaseId, null);
+            await site.PassAsync(120 * s_second);
+
+            Assert.True(behind.IsCompletedSuccessfully);
+        });
+
+    [Fact]
+    public Task A_waiter_whose_key_was_used_for_another_lock_meanwhile_hears_of_it_when_its_turn_comes() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination first, Coordination second) = (site.Start(), site.Start());
+            LockGrant held = await Instances.GrantedAsync(second.Locks.AcquireAsync("a", s_wait, default));
+            Task<AcquireResult> waiting = first.Locks.AcquireAsync("a", Keyed("ann"), default);
+            await site.PassAsync(s_second);
+            await Instances.GrantedAsync(second.Locks.AcquireAsync("b", Keyed("ann", body: 1), default));
+
+            await second.Locks.ReleaseAsync("a", held.LeaseId);
+            await site.PassAsync(30 * s_second);
+
+            Assert.Empty(await site.Observer.ContendersAsync("a"));
+            Assert.True(waiting.IsCompleted);
+            await Assert.ThrowsAsync<IdempotencyMismatchException>(() => waiting);
+        });
 
     [Theory]
     [InlineData(0.2)]
     [InlineData(3)]
-    public Task A_waiter_whose_grant_crosses_the_shutdown_is_not_told_that_nothing_was_done(double stalled) => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        (Coordination going, Coordination staying) = (site.Start(network: network), site.Start());
-        LockGrant held = await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
-        Task<AcquireResult> waiting = going.Locks.AcquireAsync("a", Keyed("ann"), default);
-        await site.PassAsync(2 * s_second);
-        network.Stall(stalled * s_second);
-        await staying.Locks.ReleaseAsync("a", held.LeaseId);
+    public Task A_waiter_whose_grant_crosses_the_shutdown_is_not_told_that_nothing_was_done(double stalled) =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            (Coordination going, Coordination staying) = (site.Start(network: network), site.Start());
+            LockGrant held = await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
+            Task<AcquireResult> waiting = going.Locks.AcquireAsync("a", Keyed("ann"), default);
+            await site.PassAsync(2 * s_second);
+            network.Stall(stalled * s_second);
+            await staying.Locks.ReleaseAsync("a", held.LeaseId);
 
-        going.Drain();
+            going.Drain();
 
-        await (stalled < 1 ? Instances.GrantedAsync(waiting) : (Task)Assert.ThrowsAsync<EffectUnknownException>(() => waiting));
-        await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", Keyed("ann"), default));
-    });
-
-    [Fact]
-    public Task A_caller_whose_own_write_outlasts_the_shutdown_is_not_told_that_nothing_was_done() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        (Coordination going, Coordination staying) = (site.Start(network: network), site.Start());
-        await Instances.GrantedAsync(going.Locks.AcquireAsync("b", s_wait, default));
-        await site.PassAsync(1.3 * s_second);
-        network.StallAtNext(RequestKind.Multi, 2 * s_second);
-        Task<AcquireResult> asking = going.Locks.AcquireAsync("a", Keyed("ann"), default);
-        await site.PassAsync(0.2 * s_second);
-
-        going.Drain();
-        await site.PassAsync(5 * s_second);
-
-        Assert.Equal("ann", Assert.Single((await staying.Locks.GetAsync("a", default)).Holders).Owner);
-        await Assert.ThrowsAsync<EffectUnknownException>(() => asking);
-    });
+            await (stalled < 1 ? Instances.GrantedAsync(waiting) : (Task)Assert.ThrowsAsync<EffectUnknownException>(() => waiting));
+            await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", Keyed("ann"), default));
+        });
 
     [Fact]
-    public Task A_waiter_that_is_granted_the_lock_while_its_instance_is_cut_off_is_not_told_that_nothing_was_done() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        (Coordination away, Coordination staying) = (site.Start(network: network), site.Start());
-        LockGrant held = await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
-        Task<AcquireResult> waiting = away.Locks.AcquireAsync("a", Keyed("ann") with { Wait = 3 * s_second }, default);
-        await site.PassAsync(2 * s_second);
-        network.Refuse(5 * s_second);
-        network.Cut();
+    public Task A_caller_whose_own_write_outlasts_the_shutdown_is_not_told_that_nothing_was_done() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            (Coordination going, Coordination staying) = (site.Start(network: network), site.Start());
+            await Instances.GrantedAsync(going.Locks.AcquireAsync("b", s_wait, default));
+            await site.PassAsync(1.3 * s_second);
+            network.StallAtNext(RequestKind.Multi, 2 * s_second);
+            Task<AcquireResult> asking = going.Locks.AcquireAsync("a", Keyed("ann"), default);
+            await site.PassAsync(0.2 * s_second);
 
-        await staying.Locks.ReleaseAsync("a", held.LeaseId);
-        await site.PassAsync(15 * s_second);
+            going.Drain();
+            await site.PassAsync(5 * s_second);
 
-        Assert.Equal("ann", Assert.Single((await staying.Locks.GetAsync("a", default)).Holders).Owner);
-        await Assert.ThrowsAsync<EffectUnknownException>(() => waiting);
-    });
+            Assert.Equal("ann", Assert.Single((await staying.Locks.GetAsync("a", default)).Holders).Owner);
+            await Assert.ThrowsAsync<EffectUnknownException>(() => asking);
+        });
+
+    [Fact]
+    public Task A_waiter_that_is_granted_the_lock_while_its_instance_is_cut_off_is_not_told_that_nothing_was_done() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            (Coordination away, Coordination staying) = (site.Start(network: network), site.Start());
+            LockGrant held = await Instances.GrantedAsync(staying.Locks.AcquireAsync("a", s_wait, default));
+            Task<AcquireResult> waiting = away.Locks.AcquireAsync("a", Keyed("ann") with { Wait = 3 * s_second }, default);
+            await site.PassAsync(2 * s_second);
+            network.Refuse(5 * s_second);
+            network.Cut();
+
+            await staying.Locks.ReleaseAsync("a", held.LeaseId);
+            await site.PassAsync(15 * s_second);
+
+            Assert.Equal("ann", Assert.Single((await staying.Locks.GetAsync("a", default)).Holders).Owner);
+            await Assert.ThrowsAsync<EffectUnknownException>(() => waiting);
+        });
 
     private static AcquireOptions Keyed(string owner, byte body = 0) =>
-        s_wait with { Owner = owner, Key = new KeyedRequest("test", owner, Enumerable.Repeat(body, 32).ToArray()) };
+        s_wait with
+        {
+            Owner = owner,
+            Key = new KeyedRequest("test", owner, Enumerable.Repeat(body, 32).ToArray()),
+        };
 }

@@ -9,84 +9,105 @@ public sealed class WaitsTests
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
 
     [Fact]
-    public Task Whoever_has_waited_for_one_who_waits_for_him_is_told_the_deadlock() => Scenario.PlayAsync(async site =>
-    {
-        await using Coordination here = site.StartWithoutUpkeep();
-        await using Coordination there = site.StartWithoutUpkeep();
-        await Instances.GrantedAsync(here.Locks.AcquireAsync("one", For("a"), default));
-        await Instances.GrantedAsync(there.Locks.AcquireAsync("two", For("b"), default));
-        Task<AcquireResult> first = here.Locks.AcquireAsync("two", For("a", seconds: 60), default);
-        await site.PassAsync(s_moment);
-
-        AcquireResult refused = await there.Locks.AcquireAsync("one", For("b", seconds: 5), default);
-
-        Assert.Equal(["b", "a", "b"], Assert.IsType<AcquireResult.Held>(refused).Deadlock);
-        Assert.Null(Assert.IsType<AcquireResult.Held>(await there.Locks.AcquireAsync("one", For("b"), default)).Deadlock);
-        Assert.False(first.IsCompleted);
-    });
-
-    [Fact]
-    public Task Owners_who_only_queue_are_in_no_deadlock() => Scenario.PlayAsync(async site =>
-    {
-        await using Coordination instance = site.StartWithoutUpkeep();
-        await Instances.GrantedAsync(instance.Locks.AcquireAsync("one", For("a"), default));
-        await Instances.GrantedAsync(instance.Locks.AcquireAsync("two", For("b"), default));
-        Task<AcquireResult> same = instance.Locks.AcquireAsync("one", For("a", seconds: 60), default);
-        Task<AcquireResult> other = instance.Locks.AcquireAsync("one", For("b", seconds: 60), default);
-        await site.PassAsync(s_moment);
-
-        AcquireResult refused = await instance.Locks.AcquireAsync("one", For("b", seconds: 1), default);
-        WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
-
-        Assert.Null(Assert.IsType<AcquireResult.Held>(refused).Deadlock);
-        Assert.Empty(graph.Deadlocks);
-        Assert.Equal(
-            ["a waits for a, who holds one", "b waits for a, who holds one", "b waits for a, who is before him for one"],
-            graph.Waits.Select(one => $"{one.Waiter} waits for {one.Blocker}, who {(one.Holds ? "holds" : "is before him for")} {one.Lock}"));
-        Assert.False(same.IsCompleted || other.IsCompleted);
-    });
-
-    [Fact]
-    public Task A_deadlock_may_go_through_one_who_waits_before_another() => Scenario.PlayAsync(async site =>
-    {
-        await using Coordination instance = site.StartWithoutUpkeep();
-        await Instances.GrantedAsync(instance.Locks.AcquireAsync("page", For("reader") with { Mode = LockMode.Shared }, default));
-        Task<AcquireResult> writer = instance.Locks.AcquireAsync("page", For("writer", seconds: 60), default);
-        await site.PassAsync(s_moment);
-        Task<AcquireResult> again = instance.Locks.AcquireAsync("page", For("reader", seconds: 5) with { Mode = LockMode.Shared }, default);
-        await site.PassAsync(s_moment);
-
-        WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
-
-        Assert.Equal(["reader", "writer"], Assert.Single(graph.Deadlocks).Skip(1).Order());
-        Assert.Equal(["reader", "writer", "reader"], Assert.IsType<AcquireResult.Held>(await again).Deadlock);
-        Assert.False(writer.IsCompleted);
-    });
-
-    [Fact]
-    public Task Whoever_releases_one_lock_before_he_waits_for_the_next_is_in_no_deadlock() => Scenario.PlayAsync(async site =>
-    {
-        await using Coordination instance = site.StartWithoutUpkeep();
-        // Looking at all of them takes some time, in which others go on.
-        await Task.WhenAll(Enumerable.Range(0, 1_000).Select(i => Instances.GrantedAsync(instance.Locks.AcquireAsync($"a{i}", For("other"), default))));
-        for (int step = 0; step < 40; step++)
+    public Task Whoever_has_waited_for_one_who_waits_for_him_is_told_the_deadlock() =>
+        Scenario.PlayAsync(async site =>
         {
-            string one = $"one{step}";
-            string two = $"two{step}";
-            LockGrant first = await Instances.GrantedAsync(instance.Locks.AcquireAsync(one, For("a"), default));
-            LockGrant second = await Instances.GrantedAsync(instance.Locks.AcquireAsync(two, For("b"), default));
-            Task<AcquireResult> waiting = instance.Locks.AcquireAsync(one, For("b", seconds: 1), default);
-            await site.PassAsync(TimeSpan.FromMilliseconds(1_000 + (0.1 * step)));
+            await using Coordination here = site.StartWithoutUpkeep();
+            await using Coordination there = site.StartWithoutUpkeep();
+            await Instances.GrantedAsync(here.Locks.AcquireAsync("one", For("a"), default));
+            await Instances.GrantedAsync(there.Locks.AcquireAsync("two", For("b"), default));
+            Task<AcquireResult> first = here.Locks.AcquireAsync("two", For("a", seconds: 60), default);
+            await site.PassAsync(s_moment);
 
-            await instance.Locks.ReleaseAsync(one, first.LeaseId);
-            Task<AcquireResult> next = instance.Locks.AcquireAsync(two, For("a", seconds: 5), default);
+            AcquireResult refused = await there.Locks.AcquireAsync("one", For("b", seconds: 5), default);
 
-            Assert.Null((await waiting as AcquireResult.Held)?.Deadlock);
-            await instance.Locks.ReleaseAsync(two, second.LeaseId);
-            await Instances.GrantedAsync(next);
-        }
-    });
+            Assert.Equal(["b", "a", "b"], Assert.IsType<AcquireResult.Held>(refused).Deadlock);
+            Assert.Null(Assert.IsType<AcquireResult.Held>(await there.Locks.AcquireAsync("one", For("b"), default)).Deadlock);
+            Assert.False(first.IsCompleted);
+        });
+
+    [Fact]
+    public Task Owners_who_only_queue_are_in_no_deadlock() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            await Instances.GrantedAsync(instance.Locks.AcquireAsync("one", For("a"), default));
+            await Instances.GrantedAsync(instance.Locks.AcquireAsync("two", For("b"), default));
+            Task<AcquireResult> same = instance.Locks.AcquireAsync("one", For("a", seconds: 60), default);
+            Task<AcquireResult> other = instance.Locks.AcquireAsync("one", For("b", seconds: 60), default);
+            await site.PassAsync(s_moment);
+
+            AcquireResult refused = await instance.Locks.AcquireAsync("one", For("b", seconds: 1), default);
+            WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
+
+            Assert.Null(Assert.IsType<AcquireResult.Held>(refused).Deadlock);
+            Assert.Empty(graph.Deadlocks);
+            Assert.Equal(
+                ["a waits for a, who holds one", "b waits for a, who holds one", "b waits for a, who is before him for one"],
+                graph.Waits.Select(one =>
+                    $"{one.Waiter} waits for {one.Blocker}, who {(one.Holds ? "holds" : "is before him for")} {one.Lock}"
+                )
+            );
+            Assert.False(same.IsCompleted || other.IsCompleted);
+        });
+
+    [Fact]
+    public Task A_deadlock_may_go_through_one_who_waits_before_another() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            await Instances.GrantedAsync(instance.Locks.AcquireAsync("page", For("reader") with { Mode = LockMode.Shared }, default));
+            Task<AcquireResult> writer = instance.Locks.AcquireAsync("page", For("writer", seconds: 60), default);
+            await site.PassAsync(s_moment);
+            Task<AcquireResult> again = instance.Locks.AcquireAsync(
+                "page",
+                For("reader", seconds: 5) with
+                {
+                    Mode = LockMode.Shared,
+                },
+                default
+            );
+            await site.PassAsync(s_moment);
+
+            WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
+
+            Assert.Equal(["reader", "writer"], Assert.Single(graph.Deadlocks).Skip(1).Order());
+            Assert.Equal(["reader", "writer", "reader"], Assert.IsType<AcquireResult.Held>(await again).Deadlock);
+            Assert.False(writer.IsCompleted);
+        });
+
+    [Fact]
+    public Task Whoever_releases_one_lock_before_he_waits_for_the_next_is_in_no_deadlock() =>
+        Scenario.PlayAsync(async site =>
+        {
+            await using Coordination instance = site.StartWithoutUpkeep();
+            // Looking at all of them takes some time, in which others go on.
+            await Task.WhenAll(
+                Enumerable.Range(0, 1_000).Select(i => Instances.GrantedAsync(instance.Locks.AcquireAsync($"a{i}", For("other"), default)))
+            );
+            for (int step = 0; step < 40; step++)
+            {
+                string one = $"one{step}";
+                string two = $"two{step}";
+                LockGrant first = await Instances.GrantedAsync(instance.Locks.AcquireAsync(one, For("a"), default));
+                LockGrant second = await Instances.GrantedAsync(instance.Locks.AcquireAsync(two, For("b"), default));
+                Task<AcquireResult> waiting = instance.Locks.AcquireAsync(one, For("b", seconds: 1), default);
+                await site.PassAsync(TimeSpan.FromMilliseconds(1_000 + (0.1 * step)));
+
+                await instance.Locks.ReleaseAsync(one, first.LeaseId);
+                Task<AcquireResult> next = instance.Locks.AcquireAsync(two, For("a", seconds: 5), default);
+
+                Assert.Null((await waiting as AcquireResult.Held)?.Deadlock);
+                await instance.Locks.ReleaseAsync(two, second.LeaseId);
+                await Instances.GrantedAsync(next);
+            }
+        });
 
     private static AcquireOptions For(string owner, int seconds = 0) =>
-        new() { Owner = owner, Ttl = TimeSpan.FromMinutes(5), Wait = TimeSpan.FromSeconds(seconds) };
+        new()
+        {
+            Owner = owner,
+            Ttl = TimeSpan.FromMinutes(5),
+            Wait = TimeSpan.FromSeconds(seconds),
+        };
 }

@@ -18,7 +18,9 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
     {
         Locks locks = _instances.Start().Locks;
         await HoldAsync(locks, "b", "a:2", "a:1");
-        LockGrant shared = await Instances.GrantedAsync(locks.AcquireAsync("c", s_try with { Mode = LockMode.Shared, Owner = "reader" }, default));
+        LockGrant shared = await Instances.GrantedAsync(
+            locks.AcquireAsync("c", s_try with { Mode = LockMode.Shared, Owner = "reader" }, default)
+        );
         Task<AcquireResult> waiting = locks.AcquireAsync("c", s_try with { Wait = TimeSpan.FromMinutes(1) }, default);
         await _instances.QueueIsAsync("c", 2);
 
@@ -51,8 +53,7 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
             seen.AddRange(page.Items.Select(item => item.Name));
             Assert.Equal(page.Next is null ? 1 : 3, page.Items.Count);
             after = page.Next ?? "";
-        }
-        while (page.Next is not null);
+        } while (page.Next is not null);
 
         Assert.Equal(Enumerable.Range(0, 10).Select(i => $"l{(4 * i) + 3:d2}"), seen);
         Assert.Empty((await locks.ListAsync("m", "", 3, default)).Items);
@@ -86,8 +87,13 @@ public sealed class LockListingTests(ZooKeeperFixture zooKeeper) : IClassFixture
         var grants = new List<LockGrant>();
         foreach (string[] some in names.Chunk(200))
         {
-            grants.AddRange(await Task.WhenAll(some.Select(name =>
-                Instances.GrantedAsync(locks.AcquireAsync(name, s_try with { Ttl = TimeSpan.FromMinutes(10) }, default)))));
+            grants.AddRange(
+                await Task.WhenAll(
+                    some.Select(name =>
+                        Instances.GrantedAsync(locks.AcquireAsync(name, s_try with { Ttl = TimeSpan.FromMinutes(10) }, default))
+                    )
+                )
+            );
         }
 
         return grants;

@@ -19,8 +19,17 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     {
         Locks locks = _instances.Start().Locks;
 
-        LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync(
-            "report", s_try with { Owner = "billing-7", Metadata = new Dictionary<string, string> { ["job"] = "42" } }, default));
+        LockGrant grant = await Instances.GrantedAsync(
+            locks.AcquireAsync(
+                "report",
+                s_try with
+                {
+                    Owner = "billing-7",
+                    Metadata = new Dictionary<string, string> { ["job"] = "42" },
+                },
+                default
+            )
+        );
 
         Assert.Equal("report", grant.Name);
         Assert.Equal("billing-7", grant.Owner);
@@ -67,7 +76,9 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task A_renewal_without_a_ttl_keeps_the_leases_own()
     {
         Locks locks = _instances.Start().Locks;
-        LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(77) }, default));
+        LockGrant grant = await Instances.GrantedAsync(
+            locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(77) }, default)
+        );
 
         LockGrant? renewed = await locks.RenewAsync("report", grant.LeaseId, null, default);
 
@@ -120,37 +131,41 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     [Theory]
     [InlineData("report")]
     [InlineData("équipe/ключ/𞤀")]
-    public Task A_waiter_takes_the_lock_when_the_holders_lease_ends(string name) => Scenario.PlayAsync(async site =>
-    {
-        Locks one = site.Start().Locks;
-        Locks two = site.Start().Locks;
-        LockGrant first = await Instances.GrantedAsync(one.AcquireAsync(name, s_try with { Ttl = TimeSpan.FromSeconds(1) }, default));
-        TimeSpan granted = site.Now;
+    public Task A_waiter_takes_the_lock_when_the_holders_lease_ends(string name) =>
+        Scenario.PlayAsync(async site =>
+        {
+            Locks one = site.Start().Locks;
+            Locks two = site.Start().Locks;
+            LockGrant first = await Instances.GrantedAsync(one.AcquireAsync(name, s_try with { Ttl = TimeSpan.FromSeconds(1) }, default));
+            TimeSpan granted = site.Now;
 
-        LockGrant second = await Instances.GrantedAsync(two.AcquireAsync(name, s_wait, default));
+            LockGrant second = await Instances.GrantedAsync(two.AcquireAsync(name, s_wait, default));
 
-        site.AssertTook(granted, TimeSpan.FromSeconds(1));
-        Assert.True(second.FencingToken > first.FencingToken);
-        Assert.Null(await one.RenewAsync(name, first.LeaseId, null, default));
-    });
+            site.AssertTook(granted, TimeSpan.FromSeconds(1));
+            Assert.True(second.FencingToken > first.FencingToken);
+            Assert.Null(await one.RenewAsync(name, first.LeaseId, null, default));
+        });
 
     [Fact]
-    public Task A_lease_that_is_renewed_through_another_instance_does_not_end() => Scenario.PlayAsync(async site =>
-    {
-        Locks one = site.Start().Locks;
-        Locks two = site.Start().Locks;
-        LockGrant grant = await Instances.GrantedAsync(one.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(6) }, default));
-        Task<AcquireResult> waiting = one.AcquireAsync("report", s_wait, default);
-        for (int i = 0; i < 5; i++)
+    public Task A_lease_that_is_renewed_through_another_instance_does_not_end() =>
+        Scenario.PlayAsync(async site =>
         {
-            await site.PassAsync(TimeSpan.FromSeconds(5.9));
-            Assert.NotNull(await two.RenewAsync("report", grant.LeaseId, null, default));
-        }
+            Locks one = site.Start().Locks;
+            Locks two = site.Start().Locks;
+            LockGrant grant = await Instances.GrantedAsync(
+                one.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(6) }, default)
+            );
+            Task<AcquireResult> waiting = one.AcquireAsync("report", s_wait, default);
+            for (int i = 0; i < 5; i++)
+            {
+                await site.PassAsync(TimeSpan.FromSeconds(5.9));
+                Assert.NotNull(await two.RenewAsync("report", grant.LeaseId, null, default));
+            }
 
-        Assert.False(waiting.IsCompleted);
-        await two.ReleaseAsync("report", grant.LeaseId);
-        await Instances.GrantedAsync(waiting);
-    });
+            Assert.False(waiting.IsCompleted);
+            await two.ReleaseAsync("report", grant.LeaseId);
+            await Instances.GrantedAsync(waiting);
+        });
 
     [Fact]
     public async Task Waiters_of_two_instances_are_served_in_arrival_order()
@@ -198,18 +213,19 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public Task A_waiter_whose_time_is_over_leaves_the_queue() => Scenario.PlayAsync(async site =>
-    {
-        Locks locks = site.Start().Locks;
-        await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
-        TimeSpan sent = site.Now;
+    public Task A_waiter_whose_time_is_over_leaves_the_queue() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Locks locks = site.Start().Locks;
+            await Instances.GrantedAsync(locks.AcquireAsync("report", s_try, default));
+            TimeSpan sent = site.Now;
 
-        AcquireResult result = await locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(20) }, default);
+            AcquireResult result = await locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(20) }, default);
 
-        site.AssertTook(sent, TimeSpan.FromSeconds(20));
-        Assert.IsType<AcquireResult.Held>(result);
-        await site.Observer.QueueIsAsync("report", 1);
-    });
+            site.AssertTook(sent, TimeSpan.FromSeconds(20));
+            Assert.IsType<AcquireResult.Held>(result);
+            await site.Observer.QueueIsAsync("report", 1);
+        });
 
     [Fact]
     public async Task A_waiter_that_hangs_up_leaves_the_queue_and_others_advance()
@@ -249,38 +265,42 @@ public sealed class LockTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     }
 
     [Fact]
-    public Task Whoever_comes_late_to_an_instance_that_drains_gets_what_is_free() => Scenario.PlayAsync(async site =>
-    {
-        Coordination draining = site.Start();
-        draining.Drain();
-        await site.PassAsync(TimeSpan.FromSeconds(4));
+    public Task Whoever_comes_late_to_an_instance_that_drains_gets_what_is_free() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination draining = site.Start();
+            draining.Drain();
+            await site.PassAsync(TimeSpan.FromSeconds(4));
 
-        await Instances.GrantedAsync(draining.Locks.AcquireAsync("free", s_wait, default));
-    });
+            await Instances.GrantedAsync(draining.Locks.AcquireAsync("free", s_wait, default));
+        });
 
     [Fact]
-    public Task Who_was_granted_the_lock_while_its_instance_was_away_has_it_when_that_comes_back() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        await using Coordination away = site.StartWithoutUpkeep(
-            options => options with { SessionTimeout = TimeSpan.FromSeconds(4), StoreDeadline = TimeSpan.FromSeconds(20) }, network);
-        Locks other = site.Start().Locks;
-        await Instances.GrantedAsync(away.Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default));
-        Task<AcquireResult> waiting = away.Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(5) }, default);
-        await site.PassAsync(TimeSpan.FromSeconds(1));
-        Task<AcquireResult> next = other.AcquireAsync("report", s_wait, default);
-        await site.PassAsync(TimeSpan.FromMilliseconds(100));
+    public Task Who_was_granted_the_lock_while_its_instance_was_away_has_it_when_that_comes_back() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            await using Coordination away = site.StartWithoutUpkeep(
+                options => options with { SessionTimeout = TimeSpan.FromSeconds(4), StoreDeadline = TimeSpan.FromSeconds(20) },
+                network
+            );
+            Locks other = site.Start().Locks;
+            await Instances.GrantedAsync(away.Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(2) }, default));
+            Task<AcquireResult> waiting = away.Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(5) }, default);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            Task<AcquireResult> next = other.AcquireAsync("report", s_wait, default);
+            await site.PassAsync(TimeSpan.FromMilliseconds(100));
 
-        // When the lease has ended, the instance ends it, but ZooKeeper does not hear of that. The other one does it then, and grants the lock to the first in line. When
-        // its instance can ask again its session has ended, and its time is over.
-        network.CutBeforeForwarding(RequestKind.Multi);
-        network.Refuse(TimeSpan.FromSeconds(8));
+            // When the lease has ended, the instance ends it, but ZooKeeper does not hear of that. The other one does it then, and grants the lock to the first in line. When
+            // its instance can ask again its session has ended, and its time is over.
+            network.CutBeforeForwarding(RequestKind.Multi);
+            network.Refuse(TimeSpan.FromSeconds(8));
 
-        LockGrant grant = await Instances.GrantedAsync(waiting);
-        Assert.False(next.IsCompleted);
-        await other.ReleaseAsync("report", grant.LeaseId);
-        await Instances.GrantedAsync(next);
-    });
+            LockGrant grant = await Instances.GrantedAsync(waiting);
+            Assert.False(next.IsCompleted);
+            await other.ReleaseAsync("report", grant.LeaseId);
+            await Instances.GrantedAsync(next);
+        });
 
     [Fact]
     public async Task One_waiter_more_than_the_limit_is_refused_and_leaves_nothing_behind()

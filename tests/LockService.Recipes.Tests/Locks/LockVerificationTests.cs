@@ -36,7 +36,11 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     {
         Locks locks = _instances.Start().Locks;
         Locks other = _instances.Start().Locks;
-        AcquireOptions marked = s_try with { Mode = LockMode.Shared, Metadata = new Dictionary<string, string> { ["job"] = "42" } };
+        AcquireOptions marked = s_try with
+        {
+            Mode = LockMode.Shared,
+            Metadata = new Dictionary<string, string> { ["job"] = "42" },
+        };
         await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default));
         LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync("report", marked, default));
 
@@ -53,8 +57,11 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     public async Task Every_shared_holders_token_is_valid_however_many_there_are()
     {
         Locks locks = _instances.Start().Locks;
-        LockGrant[] grants = await Task.WhenAll(Enumerable.Range(0, 300).Select(_ => Instances.GrantedAsync(
-            locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default))));
+        LockGrant[] grants = await Task.WhenAll(
+            Enumerable
+                .Range(0, 300)
+                .Select(_ => Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Mode = LockMode.Shared }, default)))
+        );
 
         Locks other = _instances.Start().Locks;
 
@@ -84,17 +91,26 @@ public sealed class LockVerificationTests(ZooKeeperFixture zooKeeper) : IClassFi
     {
         Locks locks = _instances.Start().Locks;
         Locks other = _instances.Start().Locks;
-        LockGrant grant = await Instances.GrantedAsync(locks.AcquireAsync(
-            "report",
-            s_try with { Mode = LockMode.Shared, Ttl = TimeSpan.FromSeconds(40), Metadata = new Dictionary<string, string> { ["job"] = "42" } },
-            default));
+        LockGrant grant = await Instances.GrantedAsync(
+            locks.AcquireAsync(
+                "report",
+                s_try with
+                {
+                    Mode = LockMode.Shared,
+                    Ttl = TimeSpan.FromSeconds(40),
+                    Metadata = new Dictionary<string, string> { ["job"] = "42" },
+                },
+                default
+            )
+        );
 
         LeaseState lease = (await other.GetLeaseAsync(grant.LeaseId, default))!;
 
         Assert.Equal(("report", TimeSpan.FromSeconds(40)), (lease.Name, lease.Ttl));
         Assert.Equal(
             ("me", LockMode.Shared, grant.FencingToken, grant.AcquiredAt, "42"),
-            (lease.Holder.Owner, lease.Holder.Mode, lease.Holder.FencingToken, lease.Holder.AcquiredAt, lease.Holder.Metadata["job"]));
+            (lease.Holder.Owner, lease.Holder.Mode, lease.Holder.FencingToken, lease.Holder.AcquiredAt, lease.Holder.Metadata["job"])
+        );
         Assert.InRange(lease.Holder.Remaining!.Value, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(40));
         await locks.ReleaseAsync("report", grant.LeaseId);
         Assert.Null(await other.GetLeaseAsync(grant.LeaseId, default));

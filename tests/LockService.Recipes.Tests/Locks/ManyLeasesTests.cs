@@ -19,11 +19,19 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         string gone = await LockAsync(one, "gone");
         await one.Locks.ReleaseAsync("gone", gone);
         string single = await LockAsync(one, "a");
-        string several = (await Instances.GrantedAsync(
-            one.MultiLocks.AcquireAsync([new LockMember("b", LockMode.Shared), new LockMember("c", LockMode.Exclusive)], s_try, default))).LeaseId;
+        string several = (
+            await Instances.GrantedAsync(
+                one.MultiLocks.AcquireAsync([new LockMember("b", LockMode.Shared), new LockMember("c", LockMode.Exclusive)], s_try, default)
+            )
+        ).LeaseId;
         string lead = (await ElectionTests.ElectedAsync(one.Elections.CampaignAsync("e", ElectionTests.Candidate("x"), default))).LeaseId;
 
-        RenewedLeases renewed = await two.ManyLeases.RenewAsync([lead, gone, several, "nonsense", single, lead, gone], TimeSpan.FromMinutes(5), null, default);
+        RenewedLeases renewed = await two.ManyLeases.RenewAsync(
+            [lead, gone, several, "nonsense", single, lead, gone],
+            TimeSpan.FromMinutes(5),
+            null,
+            default
+        );
 
         Assert.Equal([lead, several, single], renewed.Renewed.Select(lease => lease.LeaseId));
         Assert.All(renewed.Renewed, lease => Assert.Equal(TimeSpan.FromMinutes(5), lease.Ttl));
@@ -40,10 +48,16 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
         string single = await LockAsync(one, "a");
-        string several = (await Instances.GrantedAsync(
-            one.MultiLocks.AcquireAsync([new LockMember("b", LockMode.Exclusive), new LockMember("c", LockMode.Exclusive)], s_try, default))).LeaseId;
-        Task<AcquireResult>[] waiting =
-            [.. s_names.Select(name => one.Locks.AcquireAsync(name, s_try with { Wait = s_long }, default))];
+        string several = (
+            await Instances.GrantedAsync(
+                one.MultiLocks.AcquireAsync(
+                    [new LockMember("b", LockMode.Exclusive), new LockMember("c", LockMode.Exclusive)],
+                    s_try,
+                    default
+                )
+            )
+        ).LeaseId;
+        Task<AcquireResult>[] waiting = [.. s_names.Select(name => one.Locks.AcquireAsync(name, s_try with { Wait = s_long }, default))];
         foreach (string name in s_names)
         {
             await Eventually.TrueAsync($"one waits for {name}", async () => (await two.Locks.GetAsync(name, default)).QueueLength == 1);
@@ -85,7 +99,8 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         // Five have room for all. The first may leave before all have come, and a few directories of free locks may be removed meanwhile.
         Assert.True(
             forRenewal <= 20 && forStaleKnowledge <= 20 && forRelease <= 20 && forNothing <= 12,
-            $"{forRenewal} to renew, {forStaleKnowledge} to renew what another instance renewed, {forRelease} to release, {forNothing} for nothing");
+            $"{forRenewal} to renew, {forStaleKnowledge} to renew what another instance renewed, {forRelease} to release, {forNothing} for nothing"
+        );
 
         static int Transactions(TestInstance instance) => instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Multi);
     }
@@ -104,9 +119,13 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
         Assert.True(repetition.Replayed);
         Assert.Equal(TimeSpan.FromSeconds(10), Assert.Single(again.Renewed).Ttl);
         Assert.Equal(["x"], again.Lost);
-        Assert.True((await instance.Locks.GetAsync("a", default)).Holders[0].Remaining > TimeSpan.FromMinutes(5), "the lease became shorter");
-        await Assert.ThrowsAsync<IdempotencyMismatchException>(
-            () => instance.ManyLeases.RenewAsync([lease], null, IdempotentRequestsTests.Request("k", "other"), default));
+        Assert.True(
+            (await instance.Locks.GetAsync("a", default)).Holders[0].Remaining > TimeSpan.FromMinutes(5),
+            "the lease became shorter"
+        );
+        await Assert.ThrowsAsync<IdempotencyMismatchException>(() =>
+            instance.ManyLeases.RenewAsync([lease], null, IdempotentRequestsTests.Request("k", "other"), default)
+        );
     }
 
     [Fact]
@@ -129,47 +148,66 @@ public sealed class ManyLeasesTests(ZooKeeperFixture zookeeper) : IClassFixture<
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Whatever_is_lost_they_are_renewed_and_released_once(bool isKeyed) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("r", scope: "shard") }, default);
-        string[] leases = [await LockAsync(elsewhere, "a"), await LockAsync(elsewhere, "b")];
+    public Task Whatever_is_lost_they_are_renewed_and_released_once(bool isKeyed) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
+                await instance.Counters.IncrementAsync(
+                    "other",
+                    new IncrementOptions { Key = IdempotentRequestsTests.Request("r", scope: "shard") },
+                    default
+                );
+                string[] leases = [await LockAsync(elsewhere, "a"), await LockAsync(elsewhere, "b")];
 
-        Func<Task?, Task> lose = Losses.Arrange(instance, loss);
-        Task<RenewedLeases> renewing = instance.ManyLeases.RenewAsync(leases, TimeSpan.FromMinutes(5), isKeyed ? IdempotentRequestsTests.Request("r") : null, default);
-        await lose(null);
-        Assert.Equal(leases, (await Eventually.CompletesAsync("they are renewed", renewing)).Renewed.Select(lease => lease.LeaseId));
+                Func<Task?, Task> lose = Losses.Arrange(instance, loss);
+                Task<RenewedLeases> renewing = instance.ManyLeases.RenewAsync(
+                    leases,
+                    TimeSpan.FromMinutes(5),
+                    isKeyed ? IdempotentRequestsTests.Request("r") : null,
+                    default
+                );
+                await lose(null);
+                Assert.Equal(
+                    leases,
+                    (await Eventually.CompletesAsync("they are renewed", renewing)).Renewed.Select(lease => lease.LeaseId)
+                );
 
-        lose = Losses.Arrange(instance, loss);
-        Task<ReleasedLeases> releasing = instance.ManyLeases.ReleaseAsync(leases, isKeyed ? IdempotentRequestsTests.Request("e") : null);
-        await lose(null);
-        ReleasedLeases released = await Eventually.CompletesAsync("they are released", releasing);
-        Assert.Equal(2, released.Released);
-        Assert.Empty(released.Lost);
-        Assert.Empty((await elsewhere.Locks.GetAsync("a", default)).Holders);
-    });
+                lose = Losses.Arrange(instance, loss);
+                Task<ReleasedLeases> releasing = instance.ManyLeases.ReleaseAsync(
+                    leases,
+                    isKeyed ? IdempotentRequestsTests.Request("e") : null
+                );
+                await lose(null);
+                ReleasedLeases released = await Eventually.CompletesAsync("they are released", releasing);
+                Assert.Equal(2, released.Released);
+                Assert.Empty(released.Lost);
+                Assert.Empty((await elsewhere.Locks.GetAsync("a", default)).Holders);
+            }
+        );
 
     [Fact]
-    public Task If_none_was_renewed_that_is_said_and_if_some_may_have_been_that() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Coordination instance = site.Start(network: network);
-        string[] leases =
-        [
-            (await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", s_try, default))).LeaseId,
-            (await Instances.GrantedAsync(instance.Locks.AcquireAsync("b", s_try, default))).LeaseId,
-        ];
+    public Task If_none_was_renewed_that_is_said_and_if_some_may_have_been_that() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            string[] leases =
+            [
+                (await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", s_try, default))).LeaseId,
+                (await Instances.GrantedAsync(instance.Locks.AcquireAsync("b", s_try, default))).LeaseId,
+            ];
 
-        network.DropNextReply(RequestKind.Multi);
-        network.Refuse(TimeSpan.FromSeconds(10));
-        await Assert.ThrowsAsync<EffectUnknownException>(() => instance.Leases.RenewAsync(leases, null, null, default));
-        Assert.False(network.IsFaultWaiting);
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Leases.ReleaseAsync(leases, null));
-        await site.PassAsync(TimeSpan.FromSeconds(10));
+            network.DropNextReply(RequestKind.Multi);
+            network.Refuse(TimeSpan.FromSeconds(10));
+            await Assert.ThrowsAsync<EffectUnknownException>(() => instance.Leases.RenewAsync(leases, null, null, default));
+            Assert.False(network.IsFaultWaiting);
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Leases.ReleaseAsync(leases, null));
+            await site.PassAsync(TimeSpan.FromSeconds(10));
 
-        Assert.Equal(2, (await instance.Leases.RenewAsync(leases, null, null, default)).Renewed.Count);
-    });
+            Assert.Equal(2, (await instance.Leases.RenewAsync(leases, null, null, default)).Renewed.Count);
+        });
 
     private static async Task<string> LockAsync(TestInstance instance, string name) =>
         (await Instances.GrantedAsync(instance.Locks.AcquireAsync(name, s_try, default))).LeaseId;

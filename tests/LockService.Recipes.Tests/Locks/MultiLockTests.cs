@@ -24,7 +24,9 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         LockGrant grant = await GrantedAsync(instance.MultiLocks.AcquireAsync(Locks("c", "a", "b/shared"), s_try, default));
 
         Assert.Equal(
-            [new LockMember("a", LockMode.Exclusive), new LockMember("b", LockMode.Shared), new LockMember("c", LockMode.Exclusive)], grant.Locks);
+            [new LockMember("a", LockMode.Exclusive), new LockMember("b", LockMode.Shared), new LockMember("c", LockMode.Exclusive)],
+            grant.Locks
+        );
         foreach (string name in new[] { "a", "b", "c" })
         {
             string holder = Assert.Single(await _instances.ContendersAsync(name));
@@ -51,8 +53,15 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task As_many_locks_as_are_allowed_with_all_that_they_may_carry_fit_in_every_transaction()
     {
         Coordination instance = _instances.Start();
-        LockMember[] most = [.. Enumerable.Range(0, MultiLocks.MaxLocks).Select(i => new LockMember($"{i:d3}".PadLeft(200, 'x'), LockMode.Exclusive))];
-        AcquireOptions full = s_wait with { Owner = new string('\u4e00', 200), Metadata = new Dictionary<string, string> { [""] = new string('m', 4096) } };
+        LockMember[] most =
+        [
+            .. Enumerable.Range(0, MultiLocks.MaxLocks).Select(i => new LockMember($"{i:d3}".PadLeft(200, 'x'), LockMode.Exclusive)),
+        ];
+        AcquireOptions full = s_wait with
+        {
+            Owner = new string('\u4e00', 200),
+            Metadata = new Dictionary<string, string> { [""] = new string('m', 4096) },
+        };
         LockGrant held = await Instances.GrantedAsync(instance.Locks.AcquireAsync(most[^1].Name, s_try, default));
         Task<AcquireResult> waiting = instance.MultiLocks.AcquireAsync(most, full, default);
         await _instances.QueueIsAsync(most[^1].Name, 2);
@@ -94,7 +103,8 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         LockGrant both = await GrantedAsync(_instances.Start().MultiLocks.AcquireAsync(Locks("c", "d"), s_try, default));
 
         var refused = Assert.IsType<AcquireResult.Held>(
-            await instance.MultiLocks.AcquireAsync(Locks("a", "b", "c"), s_try with { Wait = TimeSpan.FromMilliseconds(300) }, default));
+            await instance.MultiLocks.AcquireAsync(Locks("a", "b", "c"), s_try with { Wait = TimeSpan.FromMilliseconds(300) }, default)
+        );
 
         Assert.Equal(["b", "c"], refused.States.Select(state => state.Name));
         Assert.Equal(both.FencingToken, refused.States[1].Holders[0].FencingToken);
@@ -155,70 +165,75 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     [Fact]
-    public Task A_waiter_of_a_single_lock_hears_at_once_that_the_several_before_it_left_or_were_released() => Scenario.PlayAsync(async site =>
-    {
-        Coordination instance = site.Start();
-        await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", s_try, default));
-        using var hangUp = new CancellationTokenSource();
-        Task<AcquireResult> leaving = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, hangUp.Token);
-        await site.Observer.QueueIsAsync("b", 1);
-        Task<AcquireResult> behind = instance.Locks.AcquireAsync("b", s_wait, default);
-        await site.Observer.QueueIsAsync("b", 2);
-        TimeSpan left = site.Now;
+    public Task A_waiter_of_a_single_lock_hears_at_once_that_the_several_before_it_left_or_were_released() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            await Instances.GrantedAsync(instance.Locks.AcquireAsync("a", s_try, default));
+            using var hangUp = new CancellationTokenSource();
+            Task<AcquireResult> leaving = instance.MultiLocks.AcquireAsync(Locks("a", "b"), s_wait, hangUp.Token);
+            await site.Observer.QueueIsAsync("b", 1);
+            Task<AcquireResult> behind = instance.Locks.AcquireAsync("b", s_wait, default);
+            await site.Observer.QueueIsAsync("b", 2);
+            TimeSpan left = site.Now;
 
-        await hangUp.CancelAsync();
+            await hangUp.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
-        await Instances.GrantedAsync(behind);
-        // Somebody who is not told looks after 30 s.
-        site.AssertTook(left, TimeSpan.Zero);
-        await site.Observer.QueueIsAsync("a", 1);
-    });
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
+            await Instances.GrantedAsync(behind);
+            // Somebody who is not told looks after 30 s.
+            site.AssertTook(left, TimeSpan.Zero);
+            await site.Observer.QueueIsAsync("a", 1);
+        });
 
     [Fact]
-    public Task The_end_of_the_lease_ends_it_on_all_locks_although_nobody_waits() => Scenario.PlayAsync(async site =>
-    {
-        MultiLocks locks = site.Start().MultiLocks;
-        LockGrant grant = await GrantedAsync(locks.AcquireAsync(Locks("a", "b", "c"), s_try with { Ttl = TimeSpan.FromSeconds(1) }, default));
-        TimeSpan granted = site.Now;
+    public Task The_end_of_the_lease_ends_it_on_all_locks_although_nobody_waits() =>
+        Scenario.PlayAsync(async site =>
+        {
+            MultiLocks locks = site.Start().MultiLocks;
+            LockGrant grant = await GrantedAsync(
+                locks.AcquireAsync(Locks("a", "b", "c"), s_try with { Ttl = TimeSpan.FromSeconds(1) }, default)
+            );
+            TimeSpan granted = site.Now;
 
-        await site.Observer.QueueIsAsync("a", 0);
+            await site.Observer.QueueIsAsync("a", 0);
 
-        site.AssertTook(granted, TimeSpan.FromSeconds(1));
-        // All went in one transaction.
-        Assert.Empty(await site.Observer.ContendersAsync("b"));
-        Assert.Empty(await site.Observer.ContendersAsync("c"));
-        Assert.Null(await locks.RenewAsync(grant.LeaseId, null, null, default));
-        Assert.False(await locks.ReleaseAsync(grant.LeaseId, null));
-    });
+            site.AssertTook(granted, TimeSpan.FromSeconds(1));
+            // All went in one transaction.
+            Assert.Empty(await site.Observer.ContendersAsync("b"));
+            Assert.Empty(await site.Observer.ContendersAsync("c"));
+            Assert.Null(await locks.RenewAsync(grant.LeaseId, null, null, default));
+            Assert.False(await locks.ReleaseAsync(grant.LeaseId, null));
+        });
 
     [Fact]
-    public Task A_renewal_through_another_instance_keeps_all_locks_and_is_seen_on_each_of_them() => Scenario.PlayAsync(async site =>
-    {
-        Coordination one = site.Start();
-        Coordination two = site.Start();
-        var ttl = TimeSpan.FromSeconds(2);
-        LockGrant grant = await GrantedAsync(one.MultiLocks.AcquireAsync(Locks("a", "b/shared"), s_try with { Ttl = ttl }, default));
-        for (int i = 0; i < 5; i++)
+    public Task A_renewal_through_another_instance_keeps_all_locks_and_is_seen_on_each_of_them() =>
+        Scenario.PlayAsync(async site =>
         {
-            await site.PassAsync(ttl * 0.95);
-            LockGrant? renewed = await two.MultiLocks.RenewAsync(grant.LeaseId, null, null, default);
-            Assert.Equal((grant.FencingToken, ttl), (renewed!.FencingToken, renewed.Ttl));
-            Assert.Equal(grant.Locks, renewed.Locks);
-        }
-
-        await two.MultiLocks.RenewAsync(grant.LeaseId, TimeSpan.FromMinutes(1), null, default);
-
-        foreach (string name in (string[])["a", "b"])
-        {
-            foreach (Coordination instance in new[] { one, two })
+            Coordination one = site.Start();
+            Coordination two = site.Start();
+            var ttl = TimeSpan.FromSeconds(2);
+            LockGrant grant = await GrantedAsync(one.MultiLocks.AcquireAsync(Locks("a", "b/shared"), s_try with { Ttl = ttl }, default));
+            for (int i = 0; i < 5; i++)
             {
-                LockHolder holder = Assert.Single((await instance.Locks.GetAsync(name, default)).Holders);
-                Assert.Equal(grant.FencingToken, holder.FencingToken);
-                Assert.InRange(holder.Remaining!.Value, TimeSpan.FromSeconds(59), TimeSpan.FromMinutes(1));
+                await site.PassAsync(ttl * 0.95);
+                LockGrant? renewed = await two.MultiLocks.RenewAsync(grant.LeaseId, null, null, default);
+                Assert.Equal((grant.FencingToken, ttl), (renewed!.FencingToken, renewed.Ttl));
+                Assert.Equal(grant.Locks, renewed.Locks);
             }
-        }
-    });
+
+            await two.MultiLocks.RenewAsync(grant.LeaseId, TimeSpan.FromMinutes(1), null, default);
+
+            foreach (string name in (string[])["a", "b"])
+            {
+                foreach (Coordination instance in new[] { one, two })
+                {
+                    LockHolder holder = Assert.Single((await instance.Locks.GetAsync(name, default)).Holders);
+                    Assert.Equal(grant.FencingToken, holder.FencingToken);
+                    Assert.InRange(holder.Remaining!.Value, TimeSpan.FromSeconds(59), TimeSpan.FromMinutes(1));
+                }
+            }
+        });
 
     [Fact]
     public async Task A_lease_on_several_locks_is_none_of_a_single_lock()
@@ -235,7 +250,19 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             Assert.False(await instance.Locks.ReleaseAsync(name, lease));
         }
 
-        foreach (string lease in new[] { memberLease, single.LeaseId, "", ".", "x.a", new string('A', 28) + ".a", grant.LeaseId + "x", grant.LeaseId[..^1] })
+        foreach (
+            string lease in new[]
+            {
+                memberLease,
+                single.LeaseId,
+                "",
+                ".",
+                "x.a",
+                new string('A', 28) + ".a",
+                grant.LeaseId + "x",
+                grant.LeaseId[..^1],
+            }
+        )
         {
             Assert.Null(await instance.MultiLocks.RenewAsync(lease, null, null, default));
             Assert.False(await instance.MultiLocks.ReleaseAsync(lease, null));
@@ -328,7 +355,14 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         await hangUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Eventually.CompletesAsync("the caller is let go", waiting));
 
-        Task<AcquireResult> next = instance.MultiLocks.AcquireAsync(Locks("a", "b", "c"), s_try with { Wait = TimeSpan.FromMilliseconds(100) }, default);
+        Task<AcquireResult> next = instance.MultiLocks.AcquireAsync(
+            Locks("a", "b", "c"),
+            s_try with
+            {
+                Wait = TimeSpan.FromMilliseconds(100),
+            },
+            default
+        );
         Assert.IsType<AcquireResult.Held>(await Eventually.CompletesAsync("the next one waits", next));
     }
 
@@ -342,12 +376,18 @@ public sealed class MultiLockTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await locks.AcquireAsync(Locks("a", "a/shared"), s_try, default));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await locks.AcquireAsync(tooMany, s_try, default));
         await Assert.ThrowsAsync<ArgumentException>(async () => await locks.AcquireAsync(Locks("a", ".b"), s_try, default));
-        await Assert.ThrowsAsync<ArgumentException>(async () => await locks.AcquireAsync(Locks("a"), s_try with { LeaseId = "x" }, default));
+        await Assert.ThrowsAsync<ArgumentException>(async () =>
+            await locks.AcquireAsync(Locks("a"), s_try with { LeaseId = "x" }, default)
+        );
     }
 
     /// <summary>Names, with <c>/shared</c> behind those that are to be shared.</summary>
     internal static LockMember[] Locks(params string[] names) =>
-        [.. names.Select(name => name.Split('/')).Select(name => new LockMember(name[0], name.Length > 1 ? LockMode.Shared : LockMode.Exclusive))];
+        [
+            .. names
+                .Select(name => name.Split('/'))
+                .Select(name => new LockMember(name[0], name.Length > 1 ? LockMode.Shared : LockMode.Exclusive)),
+        ];
 
     internal static async Task<LockGrant> GrantedAsync(Task<AcquireResult> acquiring)
     {

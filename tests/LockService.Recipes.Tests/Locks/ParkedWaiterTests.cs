@@ -7,35 +7,42 @@ namespace LockService.Recipes.Tests;
 public sealed class ParkedWaiterTests
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
-    private static readonly AcquireOptions s_long = new() { Owner = "holder", Ttl = TimeSpan.FromMinutes(5), Wait = TimeSpan.FromMinutes(1) };
+    private static readonly AcquireOptions s_long = new()
+    {
+        Owner = "holder",
+        Ttl = TimeSpan.FromMinutes(5),
+        Wait = TimeSpan.FromMinutes(1),
+    };
 
     [Theory]
     [InlineData(0, "ann,bob")]
     [InlineData(9, "ann,bob")]
     [InlineData(12, "bob,ann")]
-    public Task The_place_is_kept_for_ten_seconds(int away, string order) => Scenario.PlayAsync(async site =>
-    {
-        (Coordination staying, _, _) = await ShutDownAsync(site);
+    public Task The_place_is_kept_for_ten_seconds(int away, string order) =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination staying, _, _) = await ShutDownAsync(site);
 
-        await site.PassAsync(away * s_second);
-        _ = AskAsync(staying, "ann");
-        await site.PassAsync(15 * s_second);
+            await site.PassAsync(away * s_second);
+            _ = AskAsync(staying, "ann");
+            await site.PassAsync(15 * s_second);
 
-        Assert.Equal((order, order), (await WaitersAsync(staying, "a"), await WaitersAsync(staying, "b")));
-    });
+            Assert.Equal((order, order), (await WaitersAsync(staying, "a"), await WaitersAsync(staying, "b")));
+        });
 
     [Fact]
-    public Task Who_does_not_come_back_holds_up_nobody_and_leaves_nothing_behind() => Scenario.PlayAsync(async site =>
-    {
-        (Coordination staying, LockGrant held, Task<AcquireResult> behind) = await ShutDownAsync(site);
+    public Task Who_does_not_come_back_holds_up_nobody_and_leaves_nothing_behind() =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination staying, LockGrant held, Task<AcquireResult> behind) = await ShutDownAsync(site);
 
-        await staying.Locks.ReleaseAsync("a", held.LeaseId);
-        await Instances.GrantedAsync(behind);
-        Assert.Equal("ann", await WaitersAsync(staying, "a"));
-        await site.PassAsync(12 * s_second);
+            await staying.Locks.ReleaseAsync("a", held.LeaseId);
+            await Instances.GrantedAsync(behind);
+            Assert.Equal("ann", await WaitersAsync(staying, "a"));
+            await site.PassAsync(12 * s_second);
 
-        Assert.Equal(("", ""), (await WaitersAsync(staying, "a"), await WaitersAsync(staying, "b")));
-    });
+            Assert.Equal(("", ""), (await WaitersAsync(staying, "a"), await WaitersAsync(staying, "b")));
+        });
 
     private static async Task<(Coordination Staying, LockGrant Held, Task<AcquireResult> Behind)> ShutDownAsync(VirtualSite site)
     {
@@ -53,8 +60,16 @@ public sealed class ParkedWaiterTests
         return (staying, held, behind);
     }
 
-    private static Task<AcquireResult> AskAsync(Coordination instance, string owner) => instance.MultiLocks.AcquireAsync(
-        [new("a", LockMode.Exclusive), new("b", LockMode.Exclusive)], s_long with { Owner = owner, Key = IdempotentRequestsTests.Request(owner) }, default);
+    private static Task<AcquireResult> AskAsync(Coordination instance, string owner) =>
+        instance.MultiLocks.AcquireAsync(
+            [new("a", LockMode.Exclusive), new("b", LockMode.Exclusive)],
+            s_long with
+            {
+                Owner = owner,
+                Key = IdempotentRequestsTests.Request(owner),
+            },
+            default
+        );
 
     private static async Task<string> WaitersAsync(Coordination instance, string name) =>
         string.Join(',', (await instance.Locks.GetAsync(name, default)).Waiters.Select(one => one.Owner));

@@ -9,7 +9,12 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
 {
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
 
-    private static readonly AcquireOptions s_patient = new() { Owner = "me", Ttl = TimeSpan.FromMinutes(5), Wait = TimeSpan.FromMinutes(5) };
+    private static readonly AcquireOptions s_patient = new()
+    {
+        Owner = "me",
+        Ttl = TimeSpan.FromMinutes(5),
+        Wait = TimeSpan.FromMinutes(5),
+    };
 
     private Instances _instances = null!;
 
@@ -76,7 +81,9 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         await once.PublishAsync("k", loader.LeaseId, "1"u8.ToArray(), TimeSpan.FromMilliseconds(1), null, default);
 
         OnceResult? next = null;
-        await Eventually.TrueAsync("somebody has to compute it again", async () => (next = await once.GetAsync("k", s_patient, default)) is OnceResult.Loader);
+        await Eventually.TrueAsync("somebody has to compute it again", async () =>
+            (next = await once.GetAsync("k", s_patient, default)) is OnceResult.Loader
+        );
 
         Assert.True(Loader(next!).FencingToken > loader.FencingToken, "tokens rise");
     }
@@ -86,61 +93,71 @@ public sealed class OnceTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public Task Who_is_told_the_value_gives_back_the_turn_that_came_with_it(bool hasKey, bool isElsewhere) => Scenario.PlayAsync(async site =>
-    {
-        Once loading = site.Start().Once;
-        Once waiting = isElsewhere ? site.Start().Once : loading;
-        LockGrant loader = Loader(await loading.GetAsync("k", s_patient, default));
-        Task<OnceResult> next = waiting.GetAsync("k", s_patient with { Key = hasKey ? new KeyedRequest("test", "key", new byte[32]) : null }, default);
-        await site.PassAsync(TimeSpan.FromSeconds(5));
+    public Task Who_is_told_the_value_gives_back_the_turn_that_came_with_it(bool hasKey, bool isElsewhere) =>
+        Scenario.PlayAsync(async site =>
+        {
+            Once loading = site.Start().Once;
+            Once waiting = isElsewhere ? site.Start().Once : loading;
+            LockGrant loader = Loader(await loading.GetAsync("k", s_patient, default));
+            Task<OnceResult> next = waiting.GetAsync(
+                "k",
+                s_patient with
+                {
+                    Key = hasKey ? new KeyedRequest("test", "key", new byte[32]) : null,
+                },
+                default
+            );
+            await site.PassAsync(TimeSpan.FromSeconds(5));
 
-        await loading.PublishAsync("k", loader.LeaseId, "1"u8.ToArray(), TimeSpan.FromSeconds(2), null, default);
-        Assert.Equal("1", Value(await next));
-        await site.PassAsync(TimeSpan.FromSeconds(5));
+            await loading.PublishAsync("k", loader.LeaseId, "1"u8.ToArray(), TimeSpan.FromSeconds(2), null, default);
+            Assert.Equal("1", Value(await next));
+            await site.PassAsync(TimeSpan.FromSeconds(5));
 
-        Loader(await loading.GetAsync("k", s_patient with { Wait = TimeSpan.Zero }, default));
-    });
+            Loader(await loading.GetAsync("k", s_patient with { Wait = TimeSpan.Zero }, default));
+        });
 
     [Fact]
-    public Task A_removal_that_has_ended_the_loader_is_not_answered_as_if_nothing_was_done() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        (Once here, Once elsewhere) = (site.Start(network: network).Once, site.Start().Once);
-        await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+    public Task A_removal_that_has_ended_the_loader_is_not_answered_as_if_nothing_was_done() =>
+        Scenario.PlayAsync(async site =>
         {
-            Loader(await elsewhere.GetAsync(name, s_patient, default));
+            VirtualNetwork network = site.NewNetwork();
+            (Once here, Once elsewhere) = (site.Start(network: network).Once, site.Start().Once);
+            await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+            {
+                Loader(await elsewhere.GetAsync(name, s_patient, default));
 
-            Exception? failure = await interrupt(() => here.RemoveAsync(name, new ForceReleaseOptions { Caller = "test" }, default));
+                Exception? failure = await interrupt(() => here.RemoveAsync(name, new ForceReleaseOptions { Caller = "test" }, default));
 
-            Assert.False(failure is StoreUnavailableException && (await site.Observer.QueueAsync(name, "once")).IsVacant, name);
+                Assert.False(failure is StoreUnavailableException && (await site.Observer.QueueAsync(name, "once")).IsVacant, name);
+            });
         });
-    });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Who_is_told_that_nothing_was_done_is_not_the_loader(bool hasKey) => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Once once = site.Start(network: network).Once;
-        await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+    public Task Who_is_told_that_nothing_was_done_is_not_the_loader(bool hasKey) =>
+        Scenario.PlayAsync(async site =>
         {
-            AcquireOptions Options() => s_patient with { Key = hasKey ? new KeyedRequest("test", name, new byte[32]) : null };
-
-            Exception? failure = await interrupt(() => once.GetAsync(name, Options(), default));
-
-            Assert.False(failure is StoreUnavailableException && !(await site.Observer.QueueAsync(name, "once")).IsVacant, name);
-            if (hasKey)
+            VirtualNetwork network = site.NewNetwork();
+            Once once = site.Start(network: network).Once;
+            await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
             {
-                Loader(await once.GetAsync(name, Options(), default));
-            }
+                AcquireOptions Options() => s_patient with { Key = hasKey ? new KeyedRequest("test", name, new byte[32]) : null };
+
+                Exception? failure = await interrupt(() => once.GetAsync(name, Options(), default));
+
+                Assert.False(failure is StoreUnavailableException && !(await site.Observer.QueueAsync(name, "once")).IsVacant, name);
+                if (hasKey)
+                {
+                    Loader(await once.GetAsync(name, Options(), default));
+                }
+            });
         });
-    });
 
     private static LockGrant Loader(OnceResult result) => Assert.IsType<OnceResult.Loader>(result).Grant;
 
     private static string Value(OnceResult result) => Encoding.UTF8.GetString(Assert.IsType<OnceResult.Reader>(result).Json.Span);
 
-    private Task WaitersAsync(string key, int count) => Eventually.TrueAsync(
-        $"{count} wait", async () => (await _instances.Observer.QueueAsync(key, "once")).Waiters.Length == count);
+    private Task WaitersAsync(string key, int count) =>
+        Eventually.TrueAsync($"{count} wait", async () => (await _instances.Observer.QueueAsync(key, "once")).Waiters.Length == count);
 }

@@ -47,11 +47,14 @@ public sealed class EveryQueueUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
 
     [Theory]
     [MemberData(nameof(All))]
-    public Task Its_effect_is_there_exactly_once(Change change) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await HappensOnceAsync(instance, change, () => Losses.Arrange(instance, loss));
-    });
+    public Task Its_effect_is_there_exactly_once(Change change) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await HappensOnceAsync(instance, change, () => Losses.Arrange(instance, loss));
+            }
+        );
 
     /// <summary>Both what was done and what was not, when the session goes on with another server.</summary>
     [Fact]
@@ -60,23 +63,29 @@ public sealed class EveryQueueUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
 
     [Theory]
     [MemberData(nameof(All))]
-    public Task Of_two_instances_on_one_queue_each_has_its_effect_exactly_once(Change change) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        string[] leases = await PrepareAsync(one, change);
-        await two.CommitAsync(new AtomicWrite("/").Check("/", -1));
-        Func<Task?, Task> lose = Losses.Arrange(one, loss);
+    public Task Of_two_instances_on_one_queue_each_has_its_effect_exactly_once(Change change) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
+                string[] leases = await PrepareAsync(one, change);
+                await two.CommitAsync(new AtomicWrite("/").Check("/", -1));
+                Func<Task?, Task> lose = Losses.Arrange(one, loss);
 
-        Task<string>[] calls = [CallAsync(one, change, leases), CallAsync(two, change, leases)];
-        await lose(calls[0]);
-        string[] answers = await Eventually.CompletesAsync("the calls are answered", Task.WhenAll(calls));
+                Task<string>[] calls = [CallAsync(one, change, leases), CallAsync(two, change, leases)];
+                await lose(calls[0]);
+                string[] answers = await Eventually.CompletesAsync("the calls are answered", Task.WhenAll(calls));
 
-        // What can be done only once, one of the two calls has done. Calls with the same key are one request: it is done once, and both are told of it.
-        bool both = change is Change.Extension or Change.FirstSettings or Change.Settings;
-        Assert.Equal(both || IsKeyed(change) ? [Done(change), Done(change)] : [Done(change), TooLate(change, leases)], answers.OrderBy(answer => answer != Done(change)));
-        await AssertDoneAsync(one, change, times: both ? 2 : 1);
-    });
+                // What can be done only once, one of the two calls has done. Calls with the same key are one request: it is done once, and both are told of it.
+                bool both = change is Change.Extension or Change.FirstSettings or Change.Settings;
+                Assert.Equal(
+                    both || IsKeyed(change) ? [Done(change), Done(change)] : [Done(change), TooLate(change, leases)],
+                    answers.OrderBy(answer => answer != Done(change))
+                );
+                await AssertDoneAsync(one, change, times: both ? 2 : 1);
+            }
+        );
 
     private static async Task HappensOnceAsync(TestInstance instance, Change change, Func<Func<Task?, Task>> arrange)
     {
@@ -118,7 +127,15 @@ public sealed class EveryQueueUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
         await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), s_never);
         IReadOnlyList<LeasedMessage> leased = await instance.Queues.DequeueAsync("q", 2, TimeSpan.Zero, s_lease, s_never);
         string[] leases = [.. leased.Select(message => message.LeaseId)];
-        if (change is Change.Redrive or Change.KeyedRedrive or Change.Purge or Change.KeyedPurge or Change.KeyedMove or Change.KeyedMessageRemoval)
+        if (
+            change
+            is Change.Redrive
+                or Change.KeyedRedrive
+                or Change.Purge
+                or Change.KeyedPurge
+                or Change.KeyedMove
+                or Change.KeyedMessageRemoval
+        )
         {
             Assert.Empty(await instance.Queues.NackAsync("q", leases, TimeSpan.Zero, null, s_never));
         }
@@ -154,22 +171,24 @@ public sealed class EveryQueueUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     /// <summary>The answer to the call that has done it.</summary>
-    private static string Done(Change change) => change switch
-    {
-        Change.Redrive or Change.KeyedRedrive or Change.Purge or Change.KeyedPurge => "2",
-        Change.KeyedPause => $"{true}",
-        Change.KeyedMove or Change.KeyedMessageRemoval => $"{MessageChange.Done}",
-        Change.Removal or Change.KeyedRemoval => $"{RemoveResult.Removed}",
-        _ => "",
-    };
+    private static string Done(Change change) =>
+        change switch
+        {
+            Change.Redrive or Change.KeyedRedrive or Change.Purge or Change.KeyedPurge => "2",
+            Change.KeyedPause => $"{true}",
+            Change.KeyedMove or Change.KeyedMessageRemoval => $"{MessageChange.Done}",
+            Change.Removal or Change.KeyedRemoval => $"{RemoveResult.Removed}",
+            _ => "",
+        };
 
     /// <summary>The answer to a call that found it done already.</summary>
-    private static string TooLate(Change change, string[] leases) => change switch
-    {
-        Change.Redrive or Change.Purge => "0",
-        Change.Removal => $"{RemoveResult.NotFound}",
-        _ => string.Join(',', leases),
-    };
+    private static string TooLate(Change change, string[] leases) =>
+        change switch
+        {
+            Change.Redrive or Change.Purge => "0",
+            Change.Removal => $"{RemoveResult.NotFound}",
+            _ => string.Join(',', leases),
+        };
 
     private static async Task AssertDoneAsync(TestInstance instance, Change change, int times)
     {
@@ -177,7 +196,9 @@ public sealed class EveryQueueUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
         {
             Assert.Null(await instance.Queue.TreeAsync());
             await instance.Queues.SweepAsync(s_never);
-            await Eventually.TrueAsync("nothing is left of the queue", async () => (await instance.Direct.GetChildrenAsync("/lockservice/backlogs"))!.Names.Count == 0);
+            await Eventually.TrueAsync("nothing is left of the queue", async () =>
+                (await instance.Direct.GetChildrenAsync("/lockservice/backlogs"))!.Names.Count == 0
+            );
             return;
         }
 
@@ -221,7 +242,13 @@ public sealed class EveryQueueUnitTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     /// <summary>Both messages are what they shall be, by their records and by their marks. If they are ready, waiting instances were told once.</summary>
-    private static async Task AssertDeliveriesAsync(TestInstance instance, QueueTree tree, int version, DeliveryState state, int deliveryCount)
+    private static async Task AssertDeliveriesAsync(
+        TestInstance instance,
+        QueueTree tree,
+        int version,
+        DeliveryState state,
+        int deliveryCount
+    )
     {
         IReadOnlyList<string> paths = await instance.Queue.PathsAsync(Shelf.Deliveries);
         Assert.Equal(2, paths.Count);

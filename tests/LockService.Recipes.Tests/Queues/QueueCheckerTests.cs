@@ -174,7 +174,10 @@ public sealed class QueueCheckerTests
         Acknowledge(first);
         Acknowledge(second);
 
-        Assert.Equal(["delivered while a consumer had a of its group: b", "delivered before an earlier one of its group was done: b"], _checker.Violations());
+        Assert.Equal(
+            ["delivered while a consumer had a of its group: b", "delivered before an earlier one of its group was done: b"],
+            _checker.Violations()
+        );
     }
 
     [Fact]
@@ -203,7 +206,8 @@ public sealed class QueueCheckerTests
         Assert.Empty(_checker.Violations());
     }
 
-    private void EnqueueInGroup(params string[] bodies) => Array.ForEach(bodies, body => _checker.Enqueued(0, 0, body, certain: true, group: "g"));
+    private void EnqueueInGroup(params string[] bodies) =>
+        Array.ForEach(bodies, body => _checker.Enqueued(0, 0, body, certain: true, group: "g"));
 
     private void Enqueue(params string[] bodies) => Array.ForEach(bodies, body => _checker.Enqueued(0, 0, body, certain: true));
 

@@ -101,35 +101,40 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
     }
 
     [Fact]
-    public Task A_message_whose_lease_got_lost_goes_back_once_that_is_known() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Coordination instance = site.Start(network: network);
-        await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), default);
-        await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default);
-        network.StallAtNext(RequestKind.Multi, TimeSpan.FromSeconds(4));
+    public Task A_message_whose_lease_got_lost_goes_back_once_that_is_known() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), default);
+            await instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default);
+            network.StallAtNext(RequestKind.Multi, TimeSpan.FromSeconds(4));
 
-        await Assert.ThrowsAsync<EffectUnknownException>(() => instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
-        Assert.False(network.IsFaultWaiting);
+            await Assert.ThrowsAsync<EffectUnknownException>(() => instance.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default));
+            Assert.False(network.IsFaultWaiting);
 
-        Assert.Equal(1, Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(20), s_lease, default)).DeliveryCount);
-    });
+            Assert.Equal(
+                1,
+                Assert.Single(await instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(20), s_lease, default)).DeliveryCount
+            );
+        });
 
     [Fact]
-    public Task No_caller_waits_longer_for_messages_than_the_store_is_allowed_to_be_away() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Coordination instance = site.Start(network: network);
-        Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(5), s_lease, default);
-        await site.PassAsync(TimeSpan.FromSeconds(1));
-        TimeSpan away = site.Now;
+    public Task No_caller_waits_longer_for_messages_than_the_store_is_allowed_to_be_away() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Coordination instance = site.Start(network: network);
+            Task<IReadOnlyList<LeasedMessage>> waiting = instance.Queues.DequeueAsync("q", 1, TimeSpan.FromMinutes(5), s_lease, default);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            TimeSpan away = site.Now;
 
-        network.Refuse(TimeSpan.FromMinutes(1));
-        network.Cut();
+            network.Refuse(TimeSpan.FromMinutes(1));
+            network.Cut();
 
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
-        site.AssertTook(away, TimeSpan.FromSeconds(2.5));
-    });
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
+            site.AssertTook(away, TimeSpan.FromSeconds(2.5));
+        });
 
     [Fact]
     public async Task Nothing_is_lost_doubled_or_disordered_over_random_losses_on_two_instances()
@@ -152,7 +157,8 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
             while (!enough.IsCancellationRequested)
             {
                 await room.WaitAsync();
-                await instances[producer % 2].Queues.EnqueueAsync("q", QueueTests.Bodies((producer * 100_000) + enqueued[producer]), s_never);
+                await instances[producer % 2]
+                    .Queues.EnqueueAsync("q", QueueTests.Bodies((producer * 100_000) + enqueued[producer]), s_never);
                 enqueued[producer]++;
             }
         }
@@ -162,7 +168,13 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
         {
             while (!producing.IsCompleted || Volatile.Read(ref acknowledged) < enqueued.Sum())
             {
-                IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", 3, TimeSpan.FromSeconds(1), s_lease, s_never);
+                IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync(
+                    "q",
+                    3,
+                    TimeSpan.FromSeconds(1),
+                    s_lease,
+                    s_never
+                );
                 foreach (LeasedMessage message in messages)
                 {
                     Assert.Equal(1, message.DeliveryCount);
@@ -198,7 +210,8 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
         await Eventually.CompletesAsync("all is consumed", done, TimeSpan.FromMinutes(2));
         Assert.Equal(
             Enumerable.Range(0, producers).SelectMany(producer => Enumerable.Range(producer * 100_000, enqueued[producer])),
-            delivered.Order());
+            delivered.Order()
+        );
         Assert.Empty(await one.Queue.PathsAsync(Shelf.Deliveries));
     }
 
@@ -244,8 +257,11 @@ public sealed class QueueFaultTests(ZooKeeperFixture zookeeper, ITestOutputHelpe
         await DequeueAsync(instance);
     }
 
-    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(TestInstance instance) => Eventually.CompletesAsync(
-        "a message is delivered", instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, s_never));
+    private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(TestInstance instance) =>
+        Eventually.CompletesAsync(
+            "a message is delivered",
+            instance.Queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, s_never)
+        );
 
     private async Task<TestInstance> StartAsync(TestServer? own) =>
         own is null ? await TestInstance.StartAsync(zookeeper) : await TestInstance.StartAsync(own, chroot: "");

@@ -1,6 +1,6 @@
 using LockService.Recipes.Queueing;
-using LockService.Recipes.Queueing.Dequeueing;
 using LockService.Recipes.Queueing.Backlog;
+using LockService.Recipes.Queueing.Dequeueing;
 using LockService.Testing;
 using Xunit;
 

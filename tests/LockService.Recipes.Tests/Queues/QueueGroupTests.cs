@@ -12,139 +12,159 @@ public sealed class QueueGroupTests
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public Task One_message_of_each_group_is_out_at_a_time() => Scenario.PlayAsync(async site =>
-    {
-        Queues one = site.Start().Queues;
-        Queues two = site.Start().Queues;
-        await one.EnqueueAsync("q", [Message(1, "a"), Message(2, "a"), Message(3, "b"), Message(4, null), Message(5, "b")], null, s_never);
+    public Task One_message_of_each_group_is_out_at_a_time() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Queues one = site.Start().Queues;
+            Queues two = site.Start().Queues;
+            await one.EnqueueAsync(
+                "q",
+                [Message(1, "a"), Message(2, "a"), Message(3, "b"), Message(4, null), Message(5, "b")],
+                null,
+                s_never
+            );
 
-        IReadOnlyList<LeasedMessage> first = await one.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never);
+            IReadOnlyList<LeasedMessage> first = await one.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never);
 
-        Assert.Equal([1, 3, 4], first.Select(QueueTests.Number));
-        Assert.Empty(await two.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
-        // Whoever waits at another instance gets the next one.
-        Task<IReadOnlyList<LeasedMessage>> waiting = two.DequeueAsync("q", 9, s_wait, s_lease, s_never);
-        Assert.Empty(await one.AckAsync("q", [first[0].LeaseId], s_never));
-        Assert.Equal(2, QueueTests.Number(Assert.Single(await waiting)));
-        Assert.Empty(await one.AckAsync("q", [first[1].LeaseId], s_never));
-        Assert.Equal(5, QueueTests.Number(Assert.Single(await one.DequeueAsync("q", 9, s_wait, s_lease, s_never))));
-    });
+            Assert.Equal([1, 3, 4], first.Select(QueueTests.Number));
+            Assert.Empty(await two.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
+            // Whoever waits at another instance gets the next one.
+            Task<IReadOnlyList<LeasedMessage>> waiting = two.DequeueAsync("q", 9, s_wait, s_lease, s_never);
+            Assert.Empty(await one.AckAsync("q", [first[0].LeaseId], s_never));
+            Assert.Equal(2, QueueTests.Number(Assert.Single(await waiting)));
+            Assert.Empty(await one.AckAsync("q", [first[1].LeaseId], s_never));
+            Assert.Equal(5, QueueTests.Number(Assert.Single(await one.DequeueAsync("q", 9, s_wait, s_lease, s_never))));
+        });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task A_message_that_comes_back_goes_before_the_others_of_its_group(bool expires) => Scenario.PlayAsync(async site =>
-    {
-        Queues one = site.Start().Queues;
-        Queues two = site.Start().Queues;
-        await one.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, s_never);
-        LeasedMessage first = Assert.Single(await one.DequeueAsync("q", 9, TimeSpan.Zero, expires ? TimeSpan.FromSeconds(2) : s_lease, s_never));
-        if (!expires)
+    public Task A_message_that_comes_back_goes_before_the_others_of_its_group(bool expires) =>
+        Scenario.PlayAsync(async site =>
         {
-            Assert.Empty(await one.NackAsync("q", [first.LeaseId], TimeSpan.FromSeconds(5), null, s_never));
-        }
+            Queues one = site.Start().Queues;
+            Queues two = site.Start().Queues;
+            await one.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, s_never);
+            LeasedMessage first = Assert.Single(
+                await one.DequeueAsync("q", 9, TimeSpan.Zero, expires ? TimeSpan.FromSeconds(2) : s_lease, s_never)
+            );
+            if (!expires)
+            {
+                Assert.Empty(await one.NackAsync("q", [first.LeaseId], TimeSpan.FromSeconds(5), null, s_never));
+            }
 
-        Assert.Empty(await two.DequeueAsync("q", 9, TimeSpan.FromSeconds(1), s_lease, s_never));
+            Assert.Empty(await two.DequeueAsync("q", 9, TimeSpan.FromSeconds(1), s_lease, s_never));
 
-        LeasedMessage again = Assert.Single(await two.DequeueAsync("q", 9, s_wait, s_lease, s_never));
-        Assert.Equal((1, 2), (QueueTests.Number(again), again.DeliveryCount));
-    });
+            LeasedMessage again = Assert.Single(await two.DequeueAsync("q", 9, s_wait, s_lease, s_never));
+            Assert.Equal((1, 2), (QueueTests.Number(again), again.DeliveryCount));
+        });
 
     [Theory]
     [InlineData(DeadLetterEffect.Continue)]
     [InlineData(DeadLetterEffect.Stop)]
-    public Task A_dead_letter_lets_its_group_go_on_or_stops_it_until_it_is_put_back(DeadLetterEffect effect) => Scenario.PlayAsync(async site =>
-    {
-        Queues queues = site.Start().Queues;
-        await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1, OnDeadLetter = effect }, StateCondition.None, null, s_never);
-        await queues.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, s_never);
-        LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
-        Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, null, s_never));
-
-        IReadOnlyList<LeasedMessage> next = await queues.DequeueAsync("q", 9, TimeSpan.FromSeconds(2), s_lease, s_never);
-
-        if (effect == DeadLetterEffect.Continue)
+    public Task A_dead_letter_lets_its_group_go_on_or_stops_it_until_it_is_put_back(DeadLetterEffect effect) =>
+        Scenario.PlayAsync(async site =>
         {
-            Assert.Equal([2], next.Select(QueueTests.Number));
-            return;
-        }
+            Queues queues = site.Start().Queues;
+            await queues.SetAsync("q", new QueueSettings { MaxDeliveries = 1, OnDeadLetter = effect }, StateCondition.None, null, s_never);
+            await queues.EnqueueAsync("q", [Message(1, "a"), Message(2, "a")], null, s_never);
+            LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
+            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, null, s_never));
 
-        Assert.Empty(next);
-        Assert.Equal(1, await queues.Messages.RedriveAsync("q", null, 9, null, s_never));
-        LeasedMessage back = Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never));
-        Assert.Equal(1, QueueTests.Number(back));
-        Assert.Empty(await queues.AckAsync("q", [back.LeaseId], s_never));
-        Assert.Equal(2, QueueTests.Number(Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never))));
-    });
+            IReadOnlyList<LeasedMessage> next = await queues.DequeueAsync("q", 9, TimeSpan.FromSeconds(2), s_lease, s_never);
+
+            if (effect == DeadLetterEffect.Continue)
+            {
+                Assert.Equal([2], next.Select(QueueTests.Number));
+                return;
+            }
+
+            Assert.Empty(next);
+            Assert.Equal(1, await queues.Messages.RedriveAsync("q", null, 9, null, s_never));
+            LeasedMessage back = Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never));
+            Assert.Equal(1, QueueTests.Number(back));
+            Assert.Empty(await queues.AckAsync("q", [back.LeaseId], s_never));
+            Assert.Equal(2, QueueTests.Number(Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never))));
+        });
 
     [Theory]
     [InlineData("remove")]
     [InlineData("purge")]
     [InlineData("expire")]
-    public Task A_message_that_is_removed_holds_up_no_group(string how) => Scenario.PlayAsync(async site =>
-    {
-        Queues queues = site.Start().Queues;
-        string first = (await queues.EnqueueAsync("q", [Message(1, "a") with { TimeToLive = TimeSpan.FromMinutes(1) }], null, s_never))[0];
-        LeasedMessage leased = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
-        Assert.Empty(await queues.NackAsync("q", [leased.LeaseId], TimeSpan.Zero, null, s_never));
-        switch (how)
+    public Task A_message_that_is_removed_holds_up_no_group(string how) =>
+        Scenario.PlayAsync(async site =>
         {
-            case "remove":
-                Assert.Equal(MessageChange.Done, await queues.Messages.RemoveAsync("q", first, isForced: false, null, s_never));
-                break;
-            case "purge":
-                Assert.Equal(1, await queues.Messages.PurgeAsync("q", null, null, s_never));
-                break;
-            default:
-                // It may be delivered up to a second longer.
-                await site.PassAsync(TimeSpan.FromSeconds(62));
-                break;
-        }
+            Queues queues = site.Start().Queues;
+            string first = (await queues.EnqueueAsync("q", [Message(1, "a") with { TimeToLive = TimeSpan.FromMinutes(1) }], null, s_never))[
+                0
+            ];
+            LeasedMessage leased = Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_lease, s_never));
+            Assert.Empty(await queues.NackAsync("q", [leased.LeaseId], TimeSpan.Zero, null, s_never));
+            switch (how)
+            {
+                case "remove":
+                    Assert.Equal(MessageChange.Done, await queues.Messages.RemoveAsync("q", first, isForced: false, null, s_never));
+                    break;
+                case "purge":
+                    Assert.Equal(1, await queues.Messages.PurgeAsync("q", null, null, s_never));
+                    break;
+                default:
+                    // It may be delivered up to a second longer.
+                    await site.PassAsync(TimeSpan.FromSeconds(62));
+                    break;
+            }
 
-        await queues.EnqueueAsync("q", [Message(2, "a")], null, s_never);
+            await queues.EnqueueAsync("q", [Message(2, "a")], null, s_never);
 
-        Assert.Equal(2, QueueTests.Number(Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never))));
-    });
+            Assert.Equal(2, QueueTests.Number(Assert.Single(await queues.DequeueAsync("q", 9, s_wait, s_lease, s_never))));
+        });
 
     /// <summary>What is known of the queue when the caller comes does not matter: more than fits into a segment, and more than is looked for at once.</summary>
     [Fact]
-    public Task A_long_queue_of_one_group_keeps_its_order_and_holds_up_no_other_group() => Scenario.PlayAsync(async site =>
-    {
-        Queues writer = site.Start().Queues;
-        Queues reader = site.Start().Queues;
-        for (int i = 0; i < 1_500; i += 100)
+    public Task A_long_queue_of_one_group_keeps_its_order_and_holds_up_no_other_group() =>
+        Scenario.PlayAsync(async site =>
         {
-            await writer.EnqueueAsync("q", [.. Enumerable.Range(i, 100).Select(number => Message(number, "a"))], null, s_never);
-        }
+            Queues writer = site.Start().Queues;
+            Queues reader = site.Start().Queues;
+            for (int i = 0; i < 1_500; i += 100)
+            {
+                await writer.EnqueueAsync("q", [.. Enumerable.Range(i, 100).Select(number => Message(number, "a"))], null, s_never);
+            }
 
-        await writer.EnqueueAsync("q", [Message(-1, "b")], null, s_never);
+            await writer.EnqueueAsync("q", [Message(-1, "b")], null, s_never);
 
-        IReadOnlyList<LeasedMessage> messages = await reader.DequeueAsync("q", 9, s_wait, s_lease, s_never);
-        Assert.Equal([0, -1], messages.Select(QueueTests.Number));
-        for (int i = 1; i < 10; i++)
-        {
-            Assert.Empty(await (i % 2 == 0 ? reader : writer).AckAsync("q", [messages[0].LeaseId], s_never));
-            messages = await (i % 3 == 0 ? reader : writer).DequeueAsync("q", 9, s_wait, s_lease, s_never);
-            Assert.Equal([i], messages.Select(QueueTests.Number));
-        }
-    });
+            IReadOnlyList<LeasedMessage> messages = await reader.DequeueAsync("q", 9, s_wait, s_lease, s_never);
+            Assert.Equal([0, -1], messages.Select(QueueTests.Number));
+            for (int i = 1; i < 10; i++)
+            {
+                Assert.Empty(await (i % 2 == 0 ? reader : writer).AckAsync("q", [messages[0].LeaseId], s_never));
+                messages = await (i % 3 == 0 ? reader : writer).DequeueAsync("q", 9, s_wait, s_lease, s_never);
+                Assert.Equal([i], messages.Select(QueueTests.Number));
+            }
+        });
 
     /// <summary>Behind so many messages that wait for it nobody looks any further.</summary>
     [Fact]
-    public Task A_message_that_comes_back_behind_more_of_its_group_than_are_looked_at_is_found() => Scenario.PlayAsync(async site =>
-    {
-        Queues queues = site.Start().Queues;
-        await queues.EnqueueAsync("q", [Message(-1, "a")], null, s_never);
-        LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
-        for (int i = 0; i < 11_300; i += 100)
+    public Task A_message_that_comes_back_behind_more_of_its_group_than_are_looked_at_is_found() =>
+        Scenario.PlayAsync(async site =>
         {
-            await queues.EnqueueAsync("q", [.. Enumerable.Range(i, 100).Select(number => Message(number, "a") with { Priority = 9 })], null, s_never);
-        }
+            Queues queues = site.Start().Queues;
+            await queues.EnqueueAsync("q", [Message(-1, "a")], null, s_never);
+            LeasedMessage first = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
+            for (int i = 0; i < 11_300; i += 100)
+            {
+                await queues.EnqueueAsync(
+                    "q",
+                    [.. Enumerable.Range(i, 100).Select(number => Message(number, "a") with { Priority = 9 })],
+                    null,
+                    s_never
+                );
+            }
 
-        Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, null, s_never));
+            Assert.Empty(await queues.NackAsync("q", [first.LeaseId], TimeSpan.Zero, null, s_never));
 
-        Assert.Equal(-1, QueueTests.Number(Assert.Single(await site.Start().Queues.DequeueAsync("q", 1, s_wait, s_lease, s_never))));
-    });
+            Assert.Equal(-1, QueueTests.Number(Assert.Single(await site.Start().Queues.DequeueAsync("q", 1, s_wait, s_lease, s_never))));
+        });
 
     [Theory]
     [InlineData("0-5-0-0123456789abcdef", true)]
@@ -152,7 +172,8 @@ public sealed class QueueGroupTests
     [InlineData("0-5-0-0123456789ABCDEF", false)]
     [InlineData("0-5-0-0123", false)]
     [InlineData("0-5-0-0123456789abcdef-1", false)]
-    public void Names_of_grouped_messages_have_one_spelling(string text, bool isName) => Assert.Equal(isName ? text : null, MessageName.Parse(text)?.ToString());
+    public void Names_of_grouped_messages_have_one_spelling(string text, bool isName) =>
+        Assert.Equal(isName ? text : null, MessageName.Parse(text)?.ToString());
 
     private static NewMessage Message(int number, string? group) => new(QueueTests.Bodies(number)[0]) { GroupId = group };
 }

@@ -26,7 +26,9 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
     public Task What_clients_saw_is_what_a_queue_can_do()
     {
         bool isLong = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1";
-        return isLong ? RunAsync(TimeSpan.FromMinutes(4), Seeds.Draw(output.WriteLine)) : RunAsync(TimeSpan.FromSeconds(6), Seeds.Draw(output.WriteLine, 20_261));
+        return isLong
+            ? RunAsync(TimeSpan.FromMinutes(4), Seeds.Draw(output.WriteLine))
+            : RunAsync(TimeSpan.FromSeconds(6), Seeds.Draw(output.WriteLine, 20_261));
     }
 
     private async Task RunAsync(TimeSpan duration, int seed)
@@ -48,7 +50,9 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
         await Eventually.CompletesAsync("the consumers end", Task.WhenAll(consumers), TimeSpan.FromMinutes(2));
 
         IReadOnlyList<string> violations = checker.Violations();
-        output.WriteLine($"seed {seed}: {checker.Enqueues} messages, {checker.Deliveries} deliveries, {checker.Acknowledgements} acknowledgements");
+        output.WriteLine(
+            $"seed {seed}: {checker.Enqueues} messages, {checker.Deliveries} deliveries, {checker.Acknowledgements} acknowledgements"
+        );
         Assert.True(violations.Count == 0, $"seed {seed}, {checker.Deliveries} deliveries: {string.Join("; ", violations.Take(20))}");
     }
 
@@ -60,8 +64,17 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
             int priority = random.Next(3) == 0 ? 5 : 0;
             string body = $"\"{producer}/{i}\"";
             _waiting[body] = true;
-            bool? certain = await TriedAsync(() => site[producer].CallAsync(queues => queues.EnqueueAsync(
-                "q", [new NewMessage(Encoding.UTF8.GetBytes(body)) { Priority = priority }], null, CancellationToken.None)));
+            bool? certain = await TriedAsync(() =>
+                site[producer]
+                    .CallAsync(queues =>
+                        queues.EnqueueAsync(
+                            "q",
+                            [new NewMessage(Encoding.UTF8.GetBytes(body)) { Priority = priority }],
+                            null,
+                            CancellationToken.None
+                        )
+                    )
+            );
             if (certain is { } outcome)
             {
                 checker.Enqueued(producer, priority, body, outcome);
@@ -76,8 +89,7 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
             do
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(random.Next(20)), TimeProvider.System, CancellationToken.None);
-            }
-            while (_waiting.Count >= MaxWaiting && !stop.IsCancellationRequested);
+            } while (_waiting.Count >= MaxWaiting && !stop.IsCancellationRequested);
         }
     }
 
@@ -90,22 +102,36 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
             IReadOnlyList<LeasedMessage> messages = [];
             long sentAt = checker.Now;
             bool? done = await TriedAsync(async () =>
-                messages = await site[consumer].CallAsync(
-                    queues => queues.DequeueAsync("q", max, TimeSpan.FromMilliseconds(300), s_lease, null, CancellationToken.None)));
+                messages = await site[consumer]
+                    .CallAsync(queues =>
+                        queues.DequeueAsync("q", max, TimeSpan.FromMilliseconds(300), s_lease, null, CancellationToken.None)
+                    )
+            );
             if (done == false)
             {
                 checker.DequeueDoubtful(max, sentAt);
             }
 
-            foreach ((LeasedMessage message, QueueChecker.Delivery delivery) in messages.Select(message =>
-                (message, checker.Delivered(Encoding.UTF8.GetString(message.Body.Span), sentAt, s_lease, message.DeliveryCount))).ToList())
+            foreach (
+                (LeasedMessage message, QueueChecker.Delivery delivery) in messages
+                    .Select(message =>
+                        (message, checker.Delivered(Encoding.UTF8.GetString(message.Body.Span), sentAt, s_lease, message.DeliveryCount))
+                    )
+                    .ToList()
+            )
             {
                 await ProcessAsync(site[random.Next(Site.Instances)], checker, message, delivery, random);
             }
         }
     }
 
-    private async Task ProcessAsync(SiteInstance instance, QueueChecker checker, LeasedMessage message, QueueChecker.Delivery delivery, Random random)
+    private async Task ProcessAsync(
+        SiteInstance instance,
+        QueueChecker checker,
+        LeasedMessage message,
+        QueueChecker.Delivery delivery,
+        Random random
+    )
     {
         switch (random.Next(12))
         {
@@ -118,8 +144,11 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
             case 2:
                 long sentAt = checker.Now;
                 IReadOnlyList<string> lost = ["?"];
-                bool? extended = await TriedAsync(async () => lost = await instance.CallAsync(
-                    queues => queues.ExtendAsync("q", [message.LeaseId], 2 * s_lease, null, CancellationToken.None)));
+                bool? extended = await TriedAsync(async () =>
+                    lost = await instance.CallAsync(queues =>
+                        queues.ExtendAsync("q", [message.LeaseId], 2 * s_lease, null, CancellationToken.None)
+                    )
+                );
                 if (extended == true && lost.Count == 0)
                 {
                     checker.Extended(delivery, sentAt, 2 * s_lease);
@@ -129,7 +158,9 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
             case 3:
                 checker.LettingGo(delivery);
                 TimeSpan delay = TimeSpan.FromMilliseconds(random.Next(2) * 100);
-                await TriedAsync(() => instance.CallAsync(queues => queues.NackAsync("q", [message.LeaseId], delay, null, CancellationToken.None)));
+                await TriedAsync(() =>
+                    instance.CallAsync(queues => queues.NackAsync("q", [message.LeaseId], delay, null, CancellationToken.None))
+                );
                 return;
         }
 
@@ -140,8 +171,11 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
     {
         checker.LettingGo(delivery);
         IReadOnlyList<string> lost = [];
-        switch (await TriedAsync(async () => lost = await instance.CallAsync(
-            queues => queues.AckAsync("q", [message.LeaseId], null, CancellationToken.None))))
+        switch (
+            await TriedAsync(async () =>
+                lost = await instance.CallAsync(queues => queues.AckAsync("q", [message.LeaseId], null, CancellationToken.None))
+            )
+        )
         {
             case true when lost.Count == 0:
                 checker.Acknowledged(delivery);

@@ -32,7 +32,11 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
             Assert.NotEmpty(messages);
             delivered.AddRange(messages.Select(QueueTests.Number));
             // Half of them stay on lease, and must not be looked at again and again.
-            await two.Queues.AckAsync("q", [.. messages.Where(message => QueueTests.Number(message) % 2 == 0).Select(message => message.LeaseId)], s_never);
+            await two.Queues.AckAsync(
+                "q",
+                [.. messages.Where(message => QueueTests.Number(message) % 2 == 0).Select(message => message.LeaseId)],
+                s_never
+            );
         }
 
         Assert.Equal(Enumerable.Range(0, s_length), delivered);
@@ -52,14 +56,21 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         Assert.Equal((s_length + SegmentName.Size - 1) / SegmentName.Size, segments.Names.Count);
         foreach (string segment in segments.Names)
         {
-            Assert.InRange((await instance.Direct.ExistsAsync($"{tree.Shelf(Shelf.Messages)}/{segment}"))!.Value.ChildCount, 1, SegmentName.Size);
+            Assert.InRange(
+                (await instance.Direct.ExistsAsync($"{tree.Shelf(Shelf.Messages)}/{segment}"))!.Value.ChildCount,
+                1,
+                SegmentName.Size
+            );
         }
     }
 
     [Fact]
     public async Task Segments_go_when_nothing_will_be_put_into_them_any_more_and_not_before()
     {
-        var options = new ZooKeeperServerOptions { SystemProperties = new Dictionary<string, string> { ["znode.container.checkIntervalMs"] = "50" } };
+        var options = new ZooKeeperServerOptions
+        {
+            SystemProperties = new Dictionary<string, string> { ["znode.container.checkIntervalMs"] = "50" },
+        };
         await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(options);
         await using TestInstance instance = await TestInstance.StartAsync(server, chroot: "");
         await EnqueueAndAcknowledgeAsync(instance, SegmentName.Size - 1);
@@ -86,7 +97,9 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
             var found = new List<string>();
             foreach (string shelf in Enum.GetValues<Shelf>().Select(tree.Shelf))
             {
-                found.AddRange((await instance.Direct.GetChildrenAsync(shelf))!.Names.Select(name => $"{shelf[(tree.Backlog.Length + 1)..]}/{name}"));
+                found.AddRange(
+                    (await instance.Direct.GetChildrenAsync(shelf))!.Names.Select(name => $"{shelf[(tree.Backlog.Length + 1)..]}/{name}")
+                );
             }
 
             return found.Order();
@@ -127,7 +140,9 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
             int some = Math.Min(100, count - done);
             await instance.Queues.EnqueueAsync("q", QueueTests.Bodies([.. Enumerable.Range(0, some)]), s_never);
             IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", some, TimeSpan.Zero, s_lease, s_never);
-            Assert.Empty(await instance.Queues.NackAsync("q", [.. messages.Select(message => message.LeaseId)], TimeSpan.Zero, null, s_never));
+            Assert.Empty(
+                await instance.Queues.NackAsync("q", [.. messages.Select(message => message.LeaseId)], TimeSpan.Zero, null, s_never)
+            );
             for (int acknowledged = 0; acknowledged < some; acknowledged += messages.Count)
             {
                 // Some of them may not be back yet.
@@ -164,7 +179,10 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         }
 
         await Eventually.CompletesAsync(
-            "the queue is empty", Task.WhenAll(Enumerable.Range(0, Consumers).Select(ConsumeAsync)), TimeSpan.FromMinutes(s_length / 1_000 + 1));
+            "the queue is empty",
+            Task.WhenAll(Enumerable.Range(0, Consumers).Select(ConsumeAsync)),
+            TimeSpan.FromMinutes(s_length / 1_000 + 1)
+        );
 
         Assert.Equal(Enumerable.Range(0, s_length), delivered.Select(message => message.Number).Order());
         int[] order = [.. delivered.Select(message => message.Consumer)];
@@ -239,7 +257,9 @@ public sealed class QueueLengthTests(ZooKeeperFixture zookeeper, ITestOutputHelp
 
         Assert.Equal(RemoveResult.Removed, await instance.Queues.RemoveAsync("q", StateCondition.None, null, s_never));
 
-        await Eventually.TrueAsync("all is removed", async () => (await instance.Direct.GetChildrenAsync("/lockservice/backlogs"))!.Names.Count == 0);
+        await Eventually.TrueAsync("all is removed", async () =>
+            (await instance.Direct.GetChildrenAsync("/lockservice/backlogs"))!.Names.Count == 0
+        );
         Assert.Empty((await instance.Direct.GetChildrenAsync("/lockservice/queues"))!.Names);
     }
 

@@ -21,7 +21,12 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
         await one.Queues.EnqueueAsync("b", QueueTests.Bodies(1, 2, 3, 4), s_never);
         IReadOnlyList<LeasedMessage> leased = await one.Queues.DequeueAsync("b", 2, TimeSpan.Zero, s_lease, s_never);
         await one.Queues.NackAsync("b", [leased[0].LeaseId], TimeSpan.Zero, null, s_never);
-        await one.Queues.EnqueueAsync("b", [new NewMessage(QueueTests.Bodies(5)[0]) { Delay = TimeSpan.FromHours(1), Priority = 3 }], null, s_never);
+        await one.Queues.EnqueueAsync(
+            "b",
+            [new NewMessage(QueueTests.Bodies(5)[0]) { Delay = TimeSpan.FromHours(1), Priority = 3 }],
+            null,
+            s_never
+        );
         await one.Queues.EnqueueAsync("a:1", QueueTests.Bodies(6), s_never);
 
         Page<QueueState> page = await two.Queues.ListAsync("", "", 100, s_never);
@@ -29,8 +34,18 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
         Assert.Equal(["a:1", "b", "empty"], page.Items.Select(queue => queue.Name));
         Assert.Null(page.Next);
         Assert.Equal(
-            new QueueState("b", new QueueSettings { MaxDeliveries = 1 }) { Ready = 2, Leased = 1, Delayed = 1, DeadLettered = 1 },
-            page.Items[1] with { OldestAge = null });
+            new QueueState("b", new QueueSettings { MaxDeliveries = 1 })
+            {
+                Ready = 2,
+                Leased = 1,
+                Delayed = 1,
+                DeadLettered = 1,
+            },
+            page.Items[1] with
+            {
+                OldestAge = null,
+            }
+        );
         Assert.Equal([true, true, false], page.Items.Select(queue => queue.OldestAge is not null));
         Assert.Equal(await two.Queues.GetAsync("empty", s_never), page.Items[2]);
     }
@@ -50,7 +65,7 @@ public sealed class QueueListingTests(ZooKeeperFixture zookeeper) : IClassFixtur
         await instance.Direct.SetDataAsync(broken.Tail, "not ours"u8.ToArray(), -1);
 
         var seen = new List<string>();
-        for (string? after = ""; after is not null;)
+        for (string? after = ""; after is not null; )
         {
             Page<QueueState> page = await instance.Queues.ListAsync("q", after, 3, s_never);
             seen.AddRange(page.Items.Select(queue => queue.Name));

@@ -11,19 +11,20 @@ public sealed class QueueSweepTests
     private static readonly Assembly[] s_others = [typeof(QueueSweepTests).Assembly, typeof(VirtualSite).Assembly];
 
     [Fact]
-    public Task Nothing_is_kept_of_a_queue_that_is_gone() => Scenario.PlayAsync(async site =>
-    {
-        Coordination instance = site.Start();
-        await instance.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
-        string life = Encoding.ASCII.GetString((await site.Observer.GetDataAsync("/lockservice/queues/q"))!.Data.Span);
-        await site.PassAsync(TimeSpan.FromMinutes(1.1));
-        Assert.Contains(life, StringsIn(instance));
+    public Task Nothing_is_kept_of_a_queue_that_is_gone() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            await instance.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
+            string life = Encoding.ASCII.GetString((await site.Observer.GetDataAsync("/lockservice/queues/q"))!.Data.Span);
+            await site.PassAsync(TimeSpan.FromMinutes(1.1));
+            Assert.Contains(life, StringsIn(instance));
 
-        Assert.Equal(RemoveResult.Removed, await instance.Queues.RemoveAsync("q", StateCondition.None, null, default));
-        await site.PassAsync(TimeSpan.FromMinutes(2.1));
+            Assert.Equal(RemoveResult.Removed, await instance.Queues.RemoveAsync("q", StateCondition.None, null, default));
+            await site.PassAsync(TimeSpan.FromMinutes(2.1));
 
-        Assert.DoesNotContain(life, StringsIn(instance));
-    });
+            Assert.DoesNotContain(life, StringsIn(instance));
+        });
 
     /// <summary>All texts that can be reached from an object, and so stay in memory as long as it does.</summary>
     private static HashSet<string> StringsIn(object root)
@@ -33,13 +34,20 @@ public sealed class QueueSweepTests
         while (left.TryPop(out object? next))
         {
             // The virtual clock knows the test and the server, which know all texts.
-            if (next is Pointer or MemberInfo or Module or Assembly or Thread || s_others.Contains(next.GetType().Assembly) || !seen.Add(next) || next is string)
+            if (
+                next is Pointer or MemberInfo or Module or Assembly or Thread
+                || s_others.Contains(next.GetType().Assembly)
+                || !seen.Add(next)
+                || next is string
+            )
             {
                 continue;
             }
 
             IEnumerable<object?> parts = next is Array array
-                ? array.GetType().GetElementType()!.IsPrimitive ? [] : array.Cast<object?>()
+                ? array.GetType().GetElementType()!.IsPrimitive
+                    ? []
+                    : array.Cast<object?>()
                 : FieldsOf(next.GetType()).Select(field => field.GetValue(next));
             foreach (object part in parts.OfType<object>())
             {
@@ -54,7 +62,11 @@ public sealed class QueueSweepTests
     {
         for (; type is { IsPrimitive: false }; type = type.BaseType)
         {
-            foreach (FieldInfo field in type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly))
+            foreach (
+                FieldInfo field in type.GetFields(
+                    BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly
+                )
+            )
             {
                 yield return field;
             }

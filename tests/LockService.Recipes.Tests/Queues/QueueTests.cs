@@ -66,34 +66,36 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public Task A_message_whose_lease_ends_comes_back_to_its_old_place() => Scenario.PlayAsync(async site =>
-    {
-        Queues queues = site.Start().Queues;
-        await queues.EnqueueAsync("q", Bodies(1, 2), s_never);
-        LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never));
-        TimeSpan leased = site.Now;
+    public Task A_message_whose_lease_ends_comes_back_to_its_old_place() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Queues queues = site.Start().Queues;
+            await queues.EnqueueAsync("q", Bodies(1, 2), s_never);
+            LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never));
+            TimeSpan leased = site.Now;
 
-        await Eventually.TrueAsync("the message is back", async () => await queues.GetAsync("q", s_never) is { Ready: 2 });
-        site.AssertTook(leased, s_shortLease);
-        IReadOnlyList<LeasedMessage> later = await queues.DequeueAsync("q", 2, TimeSpan.Zero, s_shortLease, s_never);
+            await Eventually.TrueAsync("the message is back", async () => await queues.GetAsync("q", s_never) is { Ready: 2 });
+            site.AssertTook(leased, s_shortLease);
+            IReadOnlyList<LeasedMessage> later = await queues.DequeueAsync("q", 2, TimeSpan.Zero, s_shortLease, s_never);
 
-        Assert.Equal([1, 2], later.Select(Number));
-        Assert.Equal(early.MessageId, later[0].MessageId);
-        Assert.Equal([2, 1], later.Select(message => message.DeliveryCount));
-    });
+            Assert.Equal([1, 2], later.Select(Number));
+            Assert.Equal(early.MessageId, later[0].MessageId);
+            Assert.Equal([2, 1], later.Select(message => message.DeliveryCount));
+        });
 
     [Fact]
-    public Task The_lease_that_has_ended_acknowledges_nothing_while_the_next_one_does() => Scenario.PlayAsync(async site =>
-    {
-        Queues queues = site.Start().Queues;
-        await queues.EnqueueAsync("q", Bodies(1), s_never);
-        LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never));
-        LeasedMessage late = Assert.Single(await queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
+    public Task The_lease_that_has_ended_acknowledges_nothing_while_the_next_one_does() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Queues queues = site.Start().Queues;
+            await queues.EnqueueAsync("q", Bodies(1), s_never);
+            LeasedMessage early = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never));
+            LeasedMessage late = Assert.Single(await queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
 
-        Assert.Equal([early.LeaseId], await queues.AckAsync("q", [early.LeaseId, late.LeaseId], s_never));
-        Assert.Equal(2, late.DeliveryCount);
-        Assert.Empty(await new QueueNodes(site.Observer, "q").PathsAsync(Shelf.Messages));
-    });
+            Assert.Equal([early.LeaseId], await queues.AckAsync("q", [early.LeaseId, late.LeaseId], s_never));
+            Assert.Equal(2, late.DeliveryCount);
+            Assert.Empty(await new QueueNodes(site.Observer, "q").PathsAsync(Shelf.Messages));
+        });
 
     [Theory]
     [InlineData("")]
@@ -152,7 +154,8 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
         await two.Queues.EnqueueAsync("q", [new NewMessage(Bodies(1000)[0]) { Priority = 1 }], null, s_never);
 
         await Eventually.TrueAsync("it goes before the others", async () =>
-            Number(Assert.Single(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never))) == 1000);
+            Number(Assert.Single(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never))) == 1000
+        );
 
         Assert.NotEmpty(await one.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, s_never));
     }
@@ -162,7 +165,9 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         Task<IReadOnlyList<LeasedMessage>>[] waiting =
-            [.. Enumerable.Range(0, 5).Select(_ => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never))];
+        [
+            .. Enumerable.Range(0, 5).Select(_ => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never)),
+        ];
 
         await instance.Queues.EnqueueAsync("q", Bodies(0, 1, 2, 3, 4), s_never);
 
@@ -171,15 +176,16 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public Task A_caller_that_has_waited_long_enough_gets_nothing() => Scenario.PlayAsync(async site =>
-    {
-        Queues queues = site.Start().Queues;
-        TimeSpan came = site.Now;
+    public Task A_caller_that_has_waited_long_enough_gets_nothing() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Queues queues = site.Start().Queues;
+            TimeSpan came = site.Now;
 
-        Assert.Empty(await queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
+            Assert.Empty(await queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
 
-        site.AssertTook(came, s_longWait);
-    });
+            site.AssertTook(came, s_longWait);
+        });
 
     [Fact]
     public async Task Draining_answers_those_who_wait()
@@ -195,25 +201,30 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     }
 
     [Fact]
-    public Task The_leases_of_an_instance_that_is_gone_are_found_by_the_sweep_of_another() => Scenario.PlayAsync(async site =>
-    {
-        await using (Coordination dead = site.StartWithoutUpkeep())
+    public Task The_leases_of_an_instance_that_is_gone_are_found_by_the_sweep_of_another() =>
+        Scenario.PlayAsync(async site =>
         {
-            await dead.Queues.EnqueueAsync("q", Bodies(1), s_never);
-            await dead.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never);
-        }
+            await using (Coordination dead = site.StartWithoutUpkeep())
+            {
+                await dead.Queues.EnqueueAsync("q", Bodies(1), s_never);
+                await dead.Queues.DequeueAsync("q", 1, TimeSpan.Zero, s_shortLease, s_never);
+            }
 
-        await using Coordination other = site.StartWithoutUpkeep();
-        var queue = new QueueNodes(site.Observer, "q");
+            await using Coordination other = site.StartWithoutUpkeep();
+            var queue = new QueueNodes(site.Observer, "q");
 
-        await other.Queues.SweepAsync(s_never);
-        TimeSpan found = site.Now;
+            await other.Queues.SweepAsync(s_never);
+            TimeSpan found = site.Now;
 
-        string delivery = Assert.Single(await queue.PathsAsync(Shelf.Deliveries));
-        await Eventually.TrueAsync("the message is back", async () => await queue.CountAsync(Shelf.Returned) == 1);
-        site.AssertTook(found, s_shortLease);
-        Assert.Contains("Returned", Encoding.UTF8.GetString((await site.Observer.GetDataAsync(delivery))!.Data.Span), StringComparison.Ordinal);
-    });
+            string delivery = Assert.Single(await queue.PathsAsync(Shelf.Deliveries));
+            await Eventually.TrueAsync("the message is back", async () => await queue.CountAsync(Shelf.Returned) == 1);
+            site.AssertTook(found, s_shortLease);
+            Assert.Contains(
+                "Returned",
+                Encoding.UTF8.GetString((await site.Observer.GetDataAsync(delivery))!.Data.Span),
+                StringComparison.Ordinal
+            );
+        });
 
     [Fact]
     public async Task More_waiters_than_allowed_are_refused()
@@ -222,7 +233,9 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
         using var leaving = new CancellationTokenSource();
         Task[] waiting =
         [
-            .. Enumerable.Range(0, instance.Options.MaxWaiters).Select(_ => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, leaving.Token)),
+            .. Enumerable
+                .Range(0, instance.Options.MaxWaiters)
+                .Select(_ => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, leaving.Token)),
         ];
 
         await Assert.ThrowsAsync<TooManyWaitersException>(() => instance.Queues.DequeueAsync("q", 1, s_longWait, s_lease, s_never));
@@ -235,8 +248,7 @@ public sealed class QueueTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKe
     internal static ReadOnlyMemory<byte>[] Bodies(params int[] numbers) =>
         [.. numbers.Select(number => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes($"{number}"))];
 
-    internal static int Number(LeasedMessage message) =>
-        int.Parse(message.Body.Span, System.Globalization.CultureInfo.InvariantCulture);
+    internal static int Number(LeasedMessage message) => int.Parse(message.Body.Span, System.Globalization.CultureInfo.InvariantCulture);
 
     /// <summary>Leaves the queue with both its directories, and empty.</summary>
     private static async Task EmptyAsync(TestInstance instance)

@@ -30,7 +30,13 @@ public sealed class CalendarPeriodTests
     [Fact]
     public void A_quota_is_full_again_when_the_next_day_begins_and_not_before()
     {
-        var options = new TakeOptions { Limit = 3, Cost = 3, Period = CalendarPeriod.Of("day", "Europe/Berlin"), Wait = TimeSpan.FromMinutes(5) };
+        var options = new TakeOptions
+        {
+            Limit = 3,
+            Cost = 3,
+            Period = CalendarPeriod.Of("day", "Europe/Berlin"),
+            Wait = TimeSpan.FromMinutes(5),
+        };
         RateLimitLevel? level = options.ApplyTo(null, Ms("2026-10-25T12:00:00Z")).Content;
 
         Assert.False(options.ApplyTo(level, Ms("2026-10-25T22:54:00Z")).IsEffective);
@@ -44,9 +50,19 @@ public sealed class CalendarPeriodTests
     [Theory]
     [InlineData("day", "UTC", "day", "America/New_York")]
     [InlineData("month", "UTC", "day", "UTC")]
-    public void What_was_taken_counts_when_the_period_is_another_one_and_is_over_with_it(string name, string zone, string nextName, string nextZone)
+    public void What_was_taken_counts_when_the_period_is_another_one_and_is_over_with_it(
+        string name,
+        string zone,
+        string nextName,
+        string nextZone
+    )
     {
-        var options = new TakeOptions { Limit = 3, Cost = 3, Period = CalendarPeriod.Of(name, zone) };
+        var options = new TakeOptions
+        {
+            Limit = 3,
+            Cost = 3,
+            Period = CalendarPeriod.Of(name, zone),
+        };
         RateLimitLevel? level = options.ApplyTo(null, Ms("2026-11-30T23:30:00Z")).Content;
 
         TakeOptions next = options with { Period = CalendarPeriod.Of(nextName, nextZone) };
@@ -62,5 +78,6 @@ public sealed class CalendarPeriodTests
 
     private static long Ms(string moment) => DateTimeOffset.Parse(moment, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds();
 
-    private static string Text(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    private static string Text(long ms) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(ms).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 }

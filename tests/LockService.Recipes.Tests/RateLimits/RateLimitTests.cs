@@ -7,7 +7,12 @@ namespace LockService.Recipes.Tests;
 public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKeeperFixture>, IAsyncLifetime
 {
     /// <summary>So slow that nothing comes back during a test.</summary>
-    private static readonly TakeOptions s_slow = new() { Limit = 5, Burst = 5, Window = TimeSpan.FromDays(30) };
+    private static readonly TakeOptions s_slow = new()
+    {
+        Limit = 5,
+        Burst = 5,
+        Window = TimeSpan.FromDays(30),
+    };
 
     private Instances _instances = null!;
 
@@ -26,11 +31,17 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         TakeResult looked = await two.TakeAsync("mail", s_slow with { Cost = 0 }, null, default);
         TakeResult last = await two.TakeAsync("mail", s_slow with { Cost = 2 }, null, default);
 
-        Assert.Equal([(true, 2L), (false, 2), (true, 2), (true, 0)], new[] { first, refused, looked, last }.Select(taken => (taken.IsAllowed, taken.Remaining)));
+        Assert.Equal(
+            [(true, 2L), (false, 2), (true, 2), (true, 0)],
+            new[] { first, refused, looked, last }.Select(taken => (taken.IsAllowed, taken.Remaining))
+        );
         Assert.Equal(TimeSpan.Zero, first.RetryAfter);
         Assert.InRange(refused.RetryAfter, TimeSpan.FromDays(5.9), TimeSpan.FromDays(6));
         Assert.InRange(last.Reset, TimeSpan.FromDays(29.9), TimeSpan.FromDays(30));
-        Assert.Equal(("mail", 5L, 0L), await one.GetAsync("mail", default) is { } state ? (state.Name, state.Burst, state.Remaining) : default);
+        Assert.Equal(
+            ("mail", 5L, 0L),
+            await one.GetAsync("mail", default) is { } state ? (state.Name, state.Burst, state.Remaining) : default
+        );
         Assert.True(await one.RemoveAsync("mail", null, default));
         Assert.Equal(4, (await two.TakeAsync("mail", s_slow, null, default)).Remaining);
     }
@@ -53,7 +64,17 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         RateLimits one = _instances.Start().RateLimits;
         Coordination other = _instances.Start();
         RateLimits two = other.RateLimits;
-        await one.TakeAsync("mail", new TakeOptions { Limit = 5, Burst = 5, Window = TimeSpan.FromMilliseconds(100) }, null, default);
+        await one.TakeAsync(
+            "mail",
+            new TakeOptions
+            {
+                Limit = 5,
+                Burst = 5,
+                Window = TimeSpan.FromMilliseconds(100),
+            },
+            null,
+            default
+        );
         await Eventually.TrueAsync("it is forgotten", async () =>
         {
             await other.Services.Sweeps.RunAsync(default);
@@ -69,7 +90,13 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task Who_waits_is_served_in_the_order_in_which_he_came()
     {
         RateLimits[] all = [_instances.Start().RateLimits, _instances.Start().RateLimits];
-        var options = new TakeOptions { Limit = 1, Burst = 1, Window = TimeSpan.FromMilliseconds(300), Wait = TimeSpan.FromMinutes(5) };
+        var options = new TakeOptions
+        {
+            Limit = 1,
+            Burst = 1,
+            Window = TimeSpan.FromMilliseconds(300),
+            Wait = TimeSpan.FromMinutes(5),
+        };
         await all[0].TakeAsync("slow", options, null, default);
         var served = new List<int>();
         var waiting = new List<Task>();
@@ -78,7 +105,9 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         {
             long before = (await all[0].GetAsync("slow", default))!.Reset.Ticks;
             waiting.Add(NoteAsync(i));
-            await Eventually.TrueAsync("its place is taken", async () => (await all[0].GetAsync("slow", default))!.Reset.Ticks > before || served.Contains(i));
+            await Eventually.TrueAsync("its place is taken", async () =>
+                (await all[0].GetAsync("slow", default))!.Reset.Ticks > before || served.Contains(i)
+            );
         }
 
         await Eventually.CompletesAsync("all are served", Task.WhenAll(waiting), TimeSpan.FromMinutes(2));
@@ -98,7 +127,13 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task Who_leaves_while_he_waits_gives_back_what_he_took_unless_he_may_ask_again()
     {
         RateLimits limits = _instances.Start().RateLimits;
-        TakeOptions patient = new() { Limit = 1, Burst = 1, Window = TimeSpan.FromMinutes(5), Wait = TimeSpan.FromMinutes(10) };
+        TakeOptions patient = new()
+        {
+            Limit = 1,
+            Burst = 1,
+            Window = TimeSpan.FromMinutes(5),
+            Wait = TimeSpan.FromMinutes(10),
+        };
         await limits.TakeAsync("a", patient, null, default);
 
         foreach (KeyedRequest? key in new[] { null, IdempotentRequestsTests.Request("k") })
@@ -118,7 +153,13 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task Whoever_leaves_in_front_of_others_lets_nobody_have_his_turn_at_the_same_time_as_they()
     {
         RateLimits limits = _instances.Start().RateLimits;
-        TakeOptions patient = new() { Limit = 1, Burst = 1, Window = TimeSpan.FromMinutes(5), Wait = TimeSpan.FromHours(1) / 6 };
+        TakeOptions patient = new()
+        {
+            Limit = 1,
+            Burst = 1,
+            Window = TimeSpan.FromMinutes(5),
+            Wait = TimeSpan.FromHours(1) / 6,
+        };
         await limits.TakeAsync("a", patient, null, default);
         using var leaving = new CancellationTokenSource();
         using var staying = new CancellationTokenSource();
@@ -177,11 +218,22 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         RateLimits[] all = [_instances.Start().RateLimits, _instances.Start().RateLimits];
         TakeOptions options = s_slow with { Limit = 60, Burst = 60 };
 
-        IReadOnlyList<TakeResult>[] taken = await Eventually.CompletesAsync("all are answered", Task.WhenAll(Enumerable.Range(0, 60).Select(i =>
-            all[i % 2].TakeAllAsync(i % 3 == 0 ? [("x", options), ("y", options)] : [("y", options), ("x", options)], null, default))));
+        IReadOnlyList<TakeResult>[] taken = await Eventually.CompletesAsync(
+            "all are answered",
+            Task.WhenAll(
+                Enumerable
+                    .Range(0, 60)
+                    .Select(i =>
+                        all[i % 2]
+                            .TakeAllAsync(i % 3 == 0 ? [("x", options), ("y", options)] : [("y", options), ("x", options)], null, default)
+                    )
+            )
+        );
 
         Assert.All(taken, results => Assert.All(results, result => Assert.True(result.IsAllowed)));
-        Assert.All(await Task.WhenAll(all[0].GetAsync("x", default), all[1].GetAsync("y", default)), limit => Assert.Equal(0, limit!.Remaining));
+        Assert.All(await Task.WhenAll(all[0].GetAsync("x", default), all[1].GetAsync("y", default)), limit =>
+            Assert.Equal(0, limit!.Remaining)
+        );
     }
 
     [Theory]
@@ -191,7 +243,12 @@ public sealed class RateLimitTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public void Any_window_has_at_most_the_limit_and_the_burst(int seed)
     {
         var random = new Random(seed);
-        var options = new TakeOptions { Limit = random.Next(1, 50), Burst = random.Next(5, 50), Window = TimeSpan.FromMilliseconds(random.Next(100, 5_000)) };
+        var options = new TakeOptions
+        {
+            Limit = random.Next(1, 50),
+            Burst = random.Next(5, 50),
+            Window = TimeSpan.FromMilliseconds(random.Next(100, 5_000)),
+        };
         var granted = new Queue<(long At, long Cost)>();
         RateLimitLevel? level = null;
         long now = 0;

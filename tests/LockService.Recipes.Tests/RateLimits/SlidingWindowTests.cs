@@ -22,7 +22,11 @@ public sealed class SlidingWindowTests
         var random = new Random(seed);
         for (int round = 0; round < 300; round++)
         {
-            var options = new TakeOptions { Limit = random.Next(1, round % 2 == 0 ? 10 : 200), Window = TimeSpan.FromMilliseconds(random.Next(100, 3_000)) };
+            var options = new TakeOptions
+            {
+                Limit = random.Next(1, round % 2 == 0 ? 10 : 200),
+                Window = TimeSpan.FromMilliseconds(random.Next(100, 3_000)),
+            };
             int pause = random.Next(2, 200);
             var limit = new Play(options);
             for (int i = 0; i < 300; i++)
@@ -194,7 +198,10 @@ public sealed class SlidingWindowTests
     [Fact]
     public void The_state_is_read_as_it_was_written()
     {
-        foreach (TakeOptions options in (TakeOptions[])[s_ten, s_ten with { Burst = 5 }, new() { Limit = 10, Period = CalendarPeriod.Of("month", "Europe/Berlin") }])
+        foreach (
+            TakeOptions options in (TakeOptions[])
+                [s_ten, s_ten with { Burst = 5 }, new() { Limit = 10, Period = CalendarPeriod.Of("month", "Europe/Berlin") }]
+        )
         {
             var limit = new Play(options) { Now = 1_800_000_000_000 };
             limit.Take(3, 0);
@@ -205,7 +212,10 @@ public sealed class SlidingWindowTests
 
             RateLimitLevel? read = RateLimitKind.Instance.Read(written);
 
-            Assert.Equal((limit.Level!.GetType(), limit.Level.Remaining, limit.Level.ResetMs), (read!.GetType(), read.Remaining, read.ResetMs));
+            Assert.Equal(
+                (limit.Level!.GetType(), limit.Level.Remaining, limit.Level.ResetMs),
+                (read!.GetType(), read.Remaining, read.ResetMs)
+            );
             Assert.Equal(written.ToArray(), RateLimitKind.Instance.Write(read).ToArray());
         }
     }
@@ -254,7 +264,12 @@ public sealed class SlidingWindowTests
         /// <summary>One who had something has not used it.</summary>
         internal void GiveBackOne(Random random)
         {
-            (TakeOutcome Outcome, long Cost)[] had = [.. _taken.Where(one => one.Outcome.DueAtIn(Level!) is var due && due <= Now && due > Now - Options.Window.TotalMilliseconds)];
+            (TakeOutcome Outcome, long Cost)[] had =
+            [
+                .. _taken.Where(one =>
+                    one.Outcome.DueAtIn(Level!) is var due && due <= Now && due > Now - Options.Window.TotalMilliseconds
+                ),
+            ];
             if (had.Length > 0)
             {
                 (TakeOutcome Outcome, long Cost) one = had[random.Next(had.Length)];

@@ -37,52 +37,69 @@ public sealed class EverySemaphoreUnitTests(ZooKeeperFixture zookeeper) : IClass
 
     [Theory]
     [MemberData(nameof(All))]
-    public Task It_happens_once(Change change) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
-        await instance.Counters.IncrementAsync("other", new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") }, default);
-        Scene scene = await PrepareAsync(instance, elsewhere, change);
+    public Task It_happens_once(Change change) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await using TestInstance elsewhere = await TestInstance.StartAsync(zookeeper, instance.Chroot);
+                await instance.Counters.IncrementAsync(
+                    "other",
+                    new IncrementOptions { Key = IdempotentRequestsTests.Request("k", scope: "shard") },
+                    default
+                );
+                Scene scene = await PrepareAsync(instance, elsewhere, change);
 
-        Func<Task?, Task> lose = Losses.Arrange(instance, loss);
-        Task<string> call = CallAsync(instance.Semaphores, change, scene.Held?.LeaseId);
-        await lose(null);
-        string answer = await Eventually.CompletesAsync("the call is answered", call);
-        int served = 0;
-        foreach (Task<string> waiter in scene.Waiters)
-        {
-            string told = await Eventually.CompletesAsync("the waiter is answered", waiter);
-            Assert.True(told == Done || loss.EndsSession(), told);
-            served += told == Done ? 1 : 0;
-        }
+                Func<Task?, Task> lose = Losses.Arrange(instance, loss);
+                Task<string> call = CallAsync(instance.Semaphores, change, scene.Held?.LeaseId);
+                await lose(null);
+                string answer = await Eventually.CompletesAsync("the call is answered", call);
+                int served = 0;
+                foreach (Task<string> waiter in scene.Waiters)
+                {
+                    string told = await Eventually.CompletesAsync("the waiter is answered", waiter);
+                    Assert.True(told == Done || loss.EndsSession(), told);
+                    served += told == Done ? 1 : 0;
+                }
 
-        // A waiter's node ends with its session: whoever was not granted before is told so, and may ask again.
-        Assert.True(answer == Done || (answer == Unavailable && loss.EndsSession() && change is Change.AcquireBeside or Change.KeyedAcquireBeside), answer);
-        await AssertStateAsync(elsewhere.Semaphores, change, answer == Done, served);
-    });
+                // A waiter's node ends with its session: whoever was not granted before is told so, and may ask again.
+                Assert.True(
+                    answer == Done
+                        || (answer == Unavailable && loss.EndsSession() && change is Change.AcquireBeside or Change.KeyedAcquireBeside),
+                    answer
+                );
+                await AssertStateAsync(elsewhere.Semaphores, change, answer == Done, served);
+            }
+        );
 
     /// <summary>Both take what there is one of, or give back the same: one does it.</summary>
     [Theory]
     [InlineData(Change.Acquire)]
     [InlineData(Change.AcquireMembers)]
     [InlineData(Change.Release)]
-    public Task Of_two_instances_one_does_it(Change change) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        await one.Counters.IncrementAsync("other", new IncrementOptions(), default);
-        Scene scene = await PrepareAsync(one, two, change);
-        Func<Task?, Task> lose = Losses.Arrange(one, loss);
+    public Task Of_two_instances_one_does_it(Change change) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
+                await one.Counters.IncrementAsync("other", new IncrementOptions(), default);
+                Scene scene = await PrepareAsync(one, two, change);
+                Func<Task?, Task> lose = Losses.Arrange(one, loss);
 
-        Task<string> first = CallAsync(one.Semaphores, change, scene.Held?.LeaseId, permits: 2);
-        Task<string> second = CallAsync(two.Semaphores, change, scene.Held?.LeaseId, permits: 2);
-        await lose(first);
-        string[] answers = await Eventually.CompletesAsync("both are answered", Task.WhenAll(first, second));
+                Task<string> first = CallAsync(one.Semaphores, change, scene.Held?.LeaseId, permits: 2);
+                Task<string> second = CallAsync(two.Semaphores, change, scene.Held?.LeaseId, permits: 2);
+                await lose(first);
+                string[] answers = await Eventually.CompletesAsync("both are answered", Task.WhenAll(first, second));
 
-        Assert.True(answers.Count(answer => answer == Done) == 1 || (answers.Contains(Unavailable) && loss.EndsSession()), string.Join(", ", answers));
-        SemaphoreState state = (await two.Semaphores.GetAsync("s", default))!;
-        Assert.Equal(change == Change.Release ? 0 : answers.Count(answer => answer == Done), state.Holders.Count);
-    });
+                Assert.True(
+                    answers.Count(answer => answer == Done) == 1 || (answers.Contains(Unavailable) && loss.EndsSession()),
+                    string.Join(", ", answers)
+                );
+                SemaphoreState state = (await two.Semaphores.GetAsync("s", default))!;
+                Assert.Equal(change == Change.Release ? 0 : answers.Count(answer => answer == Done), state.Holders.Count);
+            }
+        );
 
     private static async Task<Scene> PrepareAsync(TestInstance instance, TestInstance elsewhere, Change change)
     {
@@ -103,9 +120,19 @@ public sealed class EverySemaphoreUnitTests(ZooKeeperFixture zookeeper) : IClass
         }
 
         bool isHandOver = change is Change.HandOver or Change.HandOverOfMembers;
-        PermitGrant held = await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(isHandOver ? 3 : 1), default));
-        Task<string>[] waiters = !isHandOver ? [] :
-            [.. Enumerable.Range(0, 2).Select(_ => AskAsync(instance.Semaphores.AcquireAsync("s", SemaphoreTests.Permits(wait: TimeSpan.FromMinutes(5)), default)))];
+        PermitGrant held = await SemaphoreTests.GrantedAsync(
+            semaphores.AcquireAsync("s", SemaphoreTests.Permits(isHandOver ? 3 : 1), default)
+        );
+        Task<string>[] waiters = !isHandOver
+            ? []
+            :
+            [
+                .. Enumerable
+                    .Range(0, 2)
+                    .Select(_ =>
+                        AskAsync(instance.Semaphores.AcquireAsync("s", SemaphoreTests.Permits(wait: TimeSpan.FromMinutes(5)), default))
+                    ),
+            ];
         await Eventually.TrueAsync("they wait", async () => (await semaphores.GetAsync("s", default))!.QueueLength == waiters.Length);
         return new Scene(held, waiters);
     }
@@ -120,7 +147,9 @@ public sealed class EverySemaphoreUnitTests(ZooKeeperFixture zookeeper) : IClass
             case Change.Release or Change.HandOver or Change.HandOverOfMembers:
                 return await semaphores.ReleaseAsync("s", leaseId!, key) ? Done : "lost";
             case Change.Setting or Change.KeyedSetting:
-                return await semaphores.SetAsync("s", new SemaphoreSettings(7), StateCondition.None, key, default) is null ? "refused" : Done;
+                return await semaphores.SetAsync("s", new SemaphoreSettings(7), StateCondition.None, key, default) is null
+                    ? "refused"
+                    : Done;
             case Change.Removal or Change.KeyedForcedRemoval:
                 ForceReleaseOptions? force = change == Change.Removal ? null : new ForceReleaseOptions { Caller = "me" };
                 return await semaphores.RemoveAsync("s", force, StateCondition.None, key) == RemoveResult.Removed ? Done : "refused";

@@ -61,7 +61,10 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     {
         await SetAsync("a", "b");
         PermitGrant[] held = [await GrantedAsync(_one, 1), await GrantedAsync(_two, 1)];
-        Task<PermitResult>[] waiting = [.. Enumerable.Range(0, 3).Select(i => (i == 1 ? _one : _two).AcquireAsync("p", SemaphoreTests.Permits(wait: s_long), default))];
+        Task<PermitResult>[] waiting =
+        [
+            .. Enumerable.Range(0, 3).Select(i => (i == 1 ? _one : _two).AcquireAsync("p", SemaphoreTests.Permits(wait: s_long), default)),
+        ];
         await Eventually.TrueAsync("all wait", async () => (await _one.GetAsync("p", default))!.QueueLength == 3);
 
         await SetAsync("b", "c", "d");
@@ -84,31 +87,41 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
         var taken = new HashSet<string>();
         var tokens = new Dictionary<string, long>();
 
-        await Task.WhenAll(Enumerable.Range(0, clients).Select(async client =>
-        {
-            for (int i = 0; i < 15; i++)
-            {
-                PermitGrant grant = await SemaphoreTests.GrantedAsync(
-                    (client % 2 == 0 ? _one : _two).AcquireAsync("p", SemaphoreTests.Permits(1 + ((client + i) % 3), wait: s_long), default), s_long);
-                lock (gate)
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, clients)
+                .Select(async client =>
                 {
-                    foreach (string member in grant.Members!)
+                    for (int i = 0; i < 15; i++)
                     {
-                        Assert.True(taken.Add(member), $"{member} is out twice");
-                        Assert.True(grant.FencingToken > tokens.GetValueOrDefault(member), $"the token of {member} does not rise");
-                        tokens[member] = grant.FencingToken;
+                        PermitGrant grant = await SemaphoreTests.GrantedAsync(
+                            (client % 2 == 0 ? _one : _two).AcquireAsync(
+                                "p",
+                                SemaphoreTests.Permits(1 + ((client + i) % 3), wait: s_long),
+                                default
+                            ),
+                            s_long
+                        );
+                        lock (gate)
+                        {
+                            foreach (string member in grant.Members!)
+                            {
+                                Assert.True(taken.Add(member), $"{member} is out twice");
+                                Assert.True(grant.FencingToken > tokens.GetValueOrDefault(member), $"the token of {member} does not rise");
+                                tokens[member] = grant.FencingToken;
+                            }
+                        }
+
+                        await Task.Yield();
+                        lock (gate)
+                        {
+                            taken.ExceptWith(grant.Members!);
+                        }
+
+                        Assert.True(await ((client + i) % 2 == 0 ? _one : _two).ReleaseAsync("p", grant.LeaseId, null));
                     }
-                }
-
-                await Task.Yield();
-                lock (gate)
-                {
-                    taken.ExceptWith(grant.Members!);
-                }
-
-                Assert.True(await ((client + i) % 2 == 0 ? _one : _two).ReleaseAsync("p", grant.LeaseId, null));
-            }
-        }));
+                })
+        );
 
         Assert.Equal(5, (await _one.GetAsync("p", default))!.Available);
         Assert.Empty((await _instances.Observer.QueueAsync("p", "semaphores")).Holders);
@@ -118,7 +131,10 @@ public sealed class PoolTests(ZooKeeperFixture zooKeeper) : IClassFixture<ZooKee
     public async Task All_members_of_the_largest_pool_can_be_had_at_once()
     {
         string name = new('p', ResourceName.MaxLength);
-        string[] members = [.. Enumerable.Range(0, SemaphoreSettings.MaxMembers).Select(number => $"{number}-".PadRight(ResourceName.MaxLength, 'm'))];
+        string[] members =
+        [
+            .. Enumerable.Range(0, SemaphoreSettings.MaxMembers).Select(number => $"{number}-".PadRight(ResourceName.MaxLength, 'm')),
+        ];
         await _one.SetAsync(name, new SemaphoreSettings(members.Length, members), StateCondition.None, null, default);
 
         PermitGrant all = await SemaphoreTests.GrantedAsync(_one.AcquireAsync(name, SemaphoreTests.Permits(members.Length), default));

@@ -27,7 +27,10 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         var refused = Assert.IsType<PermitResult.NoPermits>(await _one.AcquireAsync("s", Permits(), default));
 
         Assert.Equal((3, 0, 0), (refused.State.Limit, refused.State.Available, refused.State.QueueLength));
-        Assert.Equal([(2, first.FencingToken), (1, second.FencingToken)], refused.State.Holders.Select(holder => (holder.Permits, holder.FencingToken)));
+        Assert.Equal(
+            [(2, first.FencingToken), (1, second.FencingToken)],
+            refused.State.Holders.Select(holder => (holder.Permits, holder.FencingToken))
+        );
         Assert.InRange(refused.RetryAfter, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
         Assert.True(await _two.ReleaseAsync("s", first.LeaseId, null));
         Assert.Equal(2, (await _two.GetAsync("s", default))!.Available);
@@ -55,14 +58,21 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     {
         Assert.Null(await _one.SetAsync("s", new SemaphoreSettings(2), new StateCondition(Exists: true), null, default));
         SemaphoreState set = (await _one.SetAsync("s", new SemaphoreSettings(2), new StateCondition(Exists: false), null, default))!;
-        Assert.Null(await _two.SetAsync("s", new SemaphoreSettings(5), new StateCondition(Versions: [set.Version!.Value - 1]), null, default));
+        Assert.Null(
+            await _two.SetAsync("s", new SemaphoreSettings(5), new StateCondition(Versions: [set.Version!.Value - 1]), null, default)
+        );
         PermitGrant grant = await GrantedAsync(_two.AcquireAsync("s", Permits(2, limit: 2), default));
         Assert.True(await _one.ReleaseAsync("s", grant.LeaseId, null));
 
-        SemaphoreState changed = (await _two.SetAsync("s", new SemaphoreSettings(5), new StateCondition(Versions: [set.Version.Value]), null, default))!;
+        SemaphoreState changed = (
+            await _two.SetAsync("s", new SemaphoreSettings(5), new StateCondition(Versions: [set.Version.Value]), null, default)
+        )!;
 
         Assert.True(changed.Version > set.Version);
-        Assert.Equal((5, 5, changed.Version), ((await _one.GetAsync("s", default))!.Limit, changed.Available, (await _one.GetAsync("s", default))!.Version));
+        Assert.Equal(
+            (5, 5, changed.Version),
+            ((await _one.GetAsync("s", default))!.Limit, changed.Available, (await _one.GetAsync("s", default))!.Version)
+        );
         Assert.Equal(new PermitResult.Misfit(5, IsTooMany: false), await _one.AcquireAsync("s", Permits(limit: 2), default));
         Page<SemaphoreState> page = await _one.ListAsync("", "", 10, default);
         Assert.Equal(["s"], page.Items.Select(one => one.Name));
@@ -72,10 +82,18 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task M5_a_large_request_is_not_overtaken_by_small_ones_and_none_that_fits_waits()
     {
         await _one.SetAsync("s", new SemaphoreSettings(4), StateCondition.None, null, default);
-        PermitGrant[] held = [await GrantedAsync(_one.AcquireAsync("s", Permits(2), default)), await GrantedAsync(_two.AcquireAsync("s", Permits(), default))];
+        PermitGrant[] held =
+        [
+            await GrantedAsync(_one.AcquireAsync("s", Permits(2), default)),
+            await GrantedAsync(_two.AcquireAsync("s", Permits(), default)),
+        ];
         Task<PermitResult> large = _two.AcquireAsync("s", Permits(3, wait: s_long), default);
         await QueueIsAsync(1);
-        Task<PermitResult>[] small = [_one.AcquireAsync("s", Permits(wait: s_long), default), _two.AcquireAsync("s", Permits(wait: s_long), default)];
+        Task<PermitResult>[] small =
+        [
+            _one.AcquireAsync("s", Permits(wait: s_long), default),
+            _two.AcquireAsync("s", Permits(wait: s_long), default),
+        ];
         await QueueIsAsync(3);
 
         Assert.True(await _one.ReleaseAsync("s", held[1].LeaseId, null));
@@ -99,8 +117,13 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     {
         const int permits = 12;
         await _one.SetAsync("s", new SemaphoreSettings(permits), StateCondition.None, null, default);
-        PermitGrant[] held = await Task.WhenAll(Enumerable.Range(0, permits).Select(i => GrantedAsync((i % 2 == 0 ? _one : _two).AcquireAsync("s", Permits(), default))));
-        Task<PermitResult>[] waiting = [.. Enumerable.Range(0, permits).Select(_ => _one.AcquireAsync("s", Permits(wait: s_long), default))];
+        PermitGrant[] held = await Task.WhenAll(
+            Enumerable.Range(0, permits).Select(i => GrantedAsync((i % 2 == 0 ? _one : _two).AcquireAsync("s", Permits(), default)))
+        );
+        Task<PermitResult>[] waiting =
+        [
+            .. Enumerable.Range(0, permits).Select(_ => _one.AcquireAsync("s", Permits(wait: s_long), default)),
+        ];
         await QueueIsAsync(permits);
 
         for (int i = 0; i < permits; i++)
@@ -118,24 +141,29 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         var gate = new Lock();
         int held = 0;
         int mostAllowed = 2;
-        Task[] all = [.. Enumerable.Range(0, clients).Select(async client =>
-        {
-            Semaphores mine = client % 2 == 0 ? _one : _two;
-            PermitGrant grant = await GrantedAsync(mine.AcquireAsync("s", Permits(wait: s_long), default), s_long);
-            lock (gate)
-            {
-                held++;
-                Assert.True(held <= mostAllowed, $"{held} permits are out, and there are {mostAllowed}");
-            }
+        Task[] all =
+        [
+            .. Enumerable
+                .Range(0, clients)
+                .Select(async client =>
+                {
+                    Semaphores mine = client % 2 == 0 ? _one : _two;
+                    PermitGrant grant = await GrantedAsync(mine.AcquireAsync("s", Permits(wait: s_long), default), s_long);
+                    lock (gate)
+                    {
+                        held++;
+                        Assert.True(held <= mostAllowed, $"{held} permits are out, and there are {mostAllowed}");
+                    }
 
-            await Task.Yield();
-            lock (gate)
-            {
-                held--;
-            }
+                    await Task.Yield();
+                    lock (gate)
+                    {
+                        held--;
+                    }
 
-            Assert.True(await (client % 3 == 0 ? _one : _two).ReleaseAsync("s", grant.LeaseId, null));
-        })];
+                    Assert.True(await (client % 3 == 0 ? _one : _two).ReleaseAsync("s", grant.LeaseId, null));
+                }),
+        ];
 
         foreach ((int turn, int limit) in ((int[])[5, 1, 3, 1]).Index())
         {
@@ -158,7 +186,9 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     public async Task After_the_limit_was_lowered_nothing_is_granted_until_enough_came_back()
     {
         await _one.SetAsync("s", new SemaphoreSettings(3), StateCondition.None, null, default);
-        PermitGrant[] held = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => GrantedAsync(_one.AcquireAsync("s", Permits(), default))));
+        PermitGrant[] held = await Task.WhenAll(
+            Enumerable.Range(0, 3).Select(_ => GrantedAsync(_one.AcquireAsync("s", Permits(), default)))
+        );
         Task<PermitResult> waiting = _two.AcquireAsync("s", Permits(wait: s_long), default);
         await QueueIsAsync(1);
 
@@ -181,15 +211,26 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     {
         await _one.SetAsync("s", new SemaphoreSettings(5), StateCondition.None, null, default);
         PermitGrant held = await GrantedAsync(_one.AcquireAsync("s", Permits(5), default));
-        Task<PermitResult>[] small = [_one.AcquireAsync("s", Permits(wait: s_long), default), _two.AcquireAsync("s", Permits(2, wait: s_long), default)];
+        Task<PermitResult>[] small =
+        [
+            _one.AcquireAsync("s", Permits(wait: s_long), default),
+            _two.AcquireAsync("s", Permits(2, wait: s_long), default),
+        ];
         await QueueIsAsync(2);
-        Task<PermitResult>[] large = [_one.AcquireAsync("s", Permits(4, wait: s_long), default), _two.AcquireAsync("s", Permits(4, wait: s_long), default)];
+        Task<PermitResult>[] large =
+        [
+            _one.AcquireAsync("s", Permits(4, wait: s_long), default),
+            _two.AcquireAsync("s", Permits(4, wait: s_long), default),
+        ];
         await QueueIsAsync(4);
 
         await _two.SetAsync("s", new SemaphoreSettings(3), StateCondition.None, null, default);
         foreach (Task<PermitResult> refused in large)
         {
-            Assert.Equal(new PermitResult.Misfit(3, IsTooMany: false), await Eventually.CompletesAsync("who can never be served is told so", refused));
+            Assert.Equal(
+                new PermitResult.Misfit(3, IsTooMany: false),
+                await Eventually.CompletesAsync("who can never be served is told so", refused)
+            );
         }
 
         Assert.False(small.Any(one => one.IsCompleted), "all permits are out");
@@ -205,12 +246,22 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         Assert.Equal(RemoveResult.NotFound, await _one.RemoveAsync("s", null, StateCondition.None, null));
         await _one.SetAsync("s", new SemaphoreSettings(1), StateCondition.None, null, default);
         PermitGrant held = await GrantedAsync(_one.AcquireAsync("s", Permits(), default));
-        Task<PermitResult>[] waiting = [_one.AcquireAsync("s", Permits(wait: s_long), default), _two.AcquireAsync("s", Permits(wait: s_long), default)];
+        Task<PermitResult>[] waiting =
+        [
+            _one.AcquireAsync("s", Permits(wait: s_long), default),
+            _two.AcquireAsync("s", Permits(wait: s_long), default),
+        ];
         await QueueIsAsync(2);
         Assert.Equal(RemoveResult.InUse, await _two.RemoveAsync("s", null, StateCondition.None, null));
-        Assert.Equal(RemoveResult.ConditionFailed, await _two.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, new StateCondition(Versions: [1]), null));
+        Assert.Equal(
+            RemoveResult.ConditionFailed,
+            await _two.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, new StateCondition(Versions: [1]), null)
+        );
 
-        Assert.Equal(RemoveResult.Removed, await _two.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null));
+        Assert.Equal(
+            RemoveResult.Removed,
+            await _two.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null)
+        );
 
         Assert.Null(await _one.RenewAsync("s", held.LeaseId, null, null, default));
         foreach (Task<PermitResult> one in waiting)
@@ -220,7 +271,10 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
 
         await Eventually.TrueAsync("nothing is left", async () => await _one.GetAsync("s", default) is null);
         await GrantedAsync(_one.AcquireAsync("s", Permits(limit: 2, wait: s_long), default));
-        Assert.Equal(RemoveResult.Removed, await _one.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null));
+        Assert.Equal(
+            RemoveResult.Removed,
+            await _one.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null)
+        );
     }
 
     [Fact]
@@ -246,8 +300,14 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
         SemaphoreState set = (await _one.SetAsync("s", new SemaphoreSettings(2), StateCondition.None, Key("set"), default))!;
         await _two.SetAsync("s", new SemaphoreSettings(3), StateCondition.None, null, default);
         SemaphoreState again = (await _two.SetAsync("s", new SemaphoreSettings(2), StateCondition.None, Key("set"), default))!;
-        PermitGrant[] grants = [.. await Task.WhenAll(((Semaphores[])[_one, _two]).Select(async service =>
-            await GrantedAsync(service.AcquireAsync("s", Permits(2, wait: s_long) with { Key = Key("acquire") }, default))))];
+        PermitGrant[] grants =
+        [
+            .. await Task.WhenAll(
+                ((Semaphores[])[_one, _two]).Select(async service =>
+                    await GrantedAsync(service.AcquireAsync("s", Permits(2, wait: s_long) with { Key = Key("acquire") }, default))
+                )
+            ),
+        ];
 
         Assert.Equal((2, set.Version), (again.Limit, again.Version));
         Assert.Equal(3, (await _one.GetAsync("s", default))!.Limit);
@@ -274,15 +334,22 @@ public sealed class SemaphoreTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
     }
 
     internal static PermitOptions Permits(int permits = 1, int? limit = null, TimeSpan wait = default) =>
-        new() { Owner = "tester", Permits = permits, Limit = limit, Wait = wait, Ttl = TimeSpan.FromMinutes(5) };
+        new()
+        {
+            Owner = "tester",
+            Permits = permits,
+            Limit = limit,
+            Wait = wait,
+            Ttl = TimeSpan.FromMinutes(5),
+        };
 
     internal static Task<PermitGrant> GrantedAsync(Task<PermitResult> acquiring) => GrantedAsync(acquiring, Eventually.DefaultDeadline);
 
     internal static async Task<PermitGrant> GrantedAsync(Task<PermitResult> acquiring, TimeSpan deadline) =>
         Assert.IsType<PermitResult.Granted>(await Eventually.CompletesAsync("the acquisition is answered", acquiring, deadline)).Grant;
 
-    private Task QueueIsAsync(int waiters) => Eventually.TrueAsync(
-        $"{waiters} wait", async () => (await _one.GetAsync("s", default))!.QueueLength == waiters);
+    private Task QueueIsAsync(int waiters) =>
+        Eventually.TrueAsync($"{waiters} wait", async () => (await _one.GetAsync("s", default))!.QueueLength == waiters);
 
     private async Task<(int Available, int QueueLength)> StateAsync()
     {

@@ -8,139 +8,177 @@ namespace LockService.Recipes.Tests;
 public sealed class SemaphoreTimeTests
 {
     [Fact]
-    public Task Permits_whose_lease_has_run_out_go_to_who_waits_wherever_that_is() => Scenario.PlayAsync(async site =>
-    {
-        Semaphores one = site.Start().Semaphores;
-        Semaphores two = site.Start().Semaphores;
-        TimeSpan ttl = TimeSpan.FromSeconds(5);
-        TimeSpan begun = site.Now;
-        await SemaphoreTests.GrantedAsync(one.AcquireAsync("s", SemaphoreTests.Permits(2, limit: 3) with { Ttl = ttl }, default));
+    public Task Permits_whose_lease_has_run_out_go_to_who_waits_wherever_that_is() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Semaphores one = site.Start().Semaphores;
+            Semaphores two = site.Start().Semaphores;
+            TimeSpan ttl = TimeSpan.FromSeconds(5);
+            TimeSpan begun = site.Now;
+            await SemaphoreTests.GrantedAsync(one.AcquireAsync("s", SemaphoreTests.Permits(2, limit: 3) with { Ttl = ttl }, default));
 
-        PermitGrant[] granted = await Task.WhenAll(Enumerable.Range(0, 3).Select(i => SemaphoreTests.GrantedAsync(
-            (i == 1 ? one : two).AcquireAsync("s", SemaphoreTests.Permits(wait: TimeSpan.FromMinutes(1)), default))));
+            PermitGrant[] granted = await Task.WhenAll(
+                Enumerable
+                    .Range(0, 3)
+                    .Select(i =>
+                        SemaphoreTests.GrantedAsync(
+                            (i == 1 ? one : two).AcquireAsync("s", SemaphoreTests.Permits(wait: TimeSpan.FromMinutes(1)), default)
+                        )
+                    )
+            );
 
-        site.AssertTook(begun, ttl);
-        Assert.Equal(3, granted.DistinctBy(grant => grant.LeaseId).Count());
-        Assert.Equal(0, (await one.GetAsync("s", default))!.Available);
-    });
+            site.AssertTook(begun, ttl);
+            Assert.Equal(3, granted.DistinctBy(grant => grant.LeaseId).Count());
+            Assert.Equal(0, (await one.GetAsync("s", default))!.Available);
+        });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_removal_by_force_under_a_key_ends_all_leases_and_happens_once(bool isUsed) => Scenario.PlayAsync(async site =>
-    {
-        Semaphores semaphores = site.Start().Semaphores;
-        Task<RemoveResult> RemoveAsync() =>
-            semaphores.RemoveAsync("s", new ForceReleaseOptions { Caller = "me" }, StateCondition.None, new KeyedRequest("test", "key", new byte[32]));
-        await semaphores.SetAsync("s", new SemaphoreSettings(1), StateCondition.None, null, default);
-        await (isUsed ? SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(), default)) : Task.CompletedTask);
-
-        Assert.Equal(RemoveResult.Removed, await RemoveAsync());
-
-        Assert.Empty((await site.Observer.QueueAsync("s", "semaphores")).Holders);
-        PermitGrant later = await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(limit: 1), default));
-        Assert.Equal(RemoveResult.Removed, await RemoveAsync());
-        Assert.NotNull(await semaphores.RenewAsync("s", later.LeaseId, null, null, default));
-    });
-
-    [Fact]
-    public Task A_removal_by_force_that_has_begun_is_not_answered_as_if_it_had_not() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        (Semaphores here, Semaphores elsewhere) = (site.Start(network: network).Semaphores, site.Start().Semaphores);
-        await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+    public Task A_removal_by_force_under_a_key_ends_all_leases_and_happens_once(bool isUsed) =>
+        Scenario.PlayAsync(async site =>
         {
-            await elsewhere.SetAsync(name, new SemaphoreSettings(1), StateCondition.None, null, default);
-            await SemaphoreTests.GrantedAsync(elsewhere.AcquireAsync(name, SemaphoreTests.Permits(), default));
+            Semaphores semaphores = site.Start().Semaphores;
+            Task<RemoveResult> RemoveAsync() =>
+                semaphores.RemoveAsync(
+                    "s",
+                    new ForceReleaseOptions { Caller = "me" },
+                    StateCondition.None,
+                    new KeyedRequest("test", "key", new byte[32])
+                );
+            await semaphores.SetAsync("s", new SemaphoreSettings(1), StateCondition.None, null, default);
+            await (
+                isUsed ? SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(), default)) : Task.CompletedTask
+            );
 
-            Exception? failure = await interrupt(() => here.RemoveAsync(name, new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null));
+            Assert.Equal(RemoveResult.Removed, await RemoveAsync());
 
-            Assert.False(failure is StoreUnavailableException && (await site.Observer.QueueAsync(name, "semaphores")).Limit is null, name);
+            Assert.Empty((await site.Observer.QueueAsync("s", "semaphores")).Holders);
+            PermitGrant later = await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(limit: 1), default));
+            Assert.Equal(RemoveResult.Removed, await RemoveAsync());
+            Assert.NotNull(await semaphores.RenewAsync("s", later.LeaseId, null, null, default));
         });
-    });
 
     [Fact]
-    public Task Permits_that_were_out_before_a_semaphore_became_a_pool_count() => Scenario.PlayAsync(async site =>
-    {
-        Semaphores semaphores = site.Start().Semaphores;
-        PermitGrant held = await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(2, limit: 2), default));
+    public Task A_removal_by_force_that_has_begun_is_not_answered_as_if_it_had_not() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            (Semaphores here, Semaphores elsewhere) = (site.Start(network: network).Semaphores, site.Start().Semaphores);
+            await Outages.AtEveryMomentAsync(site, network, async (name, interrupt) =>
+            {
+                await elsewhere.SetAsync(name, new SemaphoreSettings(1), StateCondition.None, null, default);
+                await SemaphoreTests.GrantedAsync(elsewhere.AcquireAsync(name, SemaphoreTests.Permits(), default));
 
-        await semaphores.SetAsync("s", new SemaphoreSettings(2) { Members = ["a", "b"] }, StateCondition.None, null, default);
+                Exception? failure = await interrupt(() =>
+                    here.RemoveAsync(name, new ForceReleaseOptions { Caller = "me" }, StateCondition.None, null)
+                );
 
-        Assert.IsType<PermitResult.NoPermits>(await semaphores.AcquireAsync("s", SemaphoreTests.Permits(), default));
-        await semaphores.ReleaseAsync("s", held.LeaseId, null);
-        await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(2), default));
-    });
+                Assert.False(
+                    failure is StoreUnavailableException && (await site.Observer.QueueAsync(name, "semaphores")).Limit is null,
+                    name
+                );
+            });
+        });
+
+    [Fact]
+    public Task Permits_that_were_out_before_a_semaphore_became_a_pool_count() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Semaphores semaphores = site.Start().Semaphores;
+            PermitGrant held = await SemaphoreTests.GrantedAsync(
+                semaphores.AcquireAsync("s", SemaphoreTests.Permits(2, limit: 2), default)
+            );
+
+            await semaphores.SetAsync("s", new SemaphoreSettings(2) { Members = ["a", "b"] }, StateCondition.None, null, default);
+
+            Assert.IsType<PermitResult.NoPermits>(await semaphores.AcquireAsync("s", SemaphoreTests.Permits(), default));
+            await semaphores.ReleaseAsync("s", held.LeaseId, null);
+            await SemaphoreTests.GrantedAsync(semaphores.AcquireAsync("s", SemaphoreTests.Permits(2), default));
+        });
 
     /// <summary>The limit is lowered at one moment after the other of an acquisition through another instance.</summary>
     [Fact]
-    public Task M2_nothing_is_granted_on_a_limit_that_was_lowered_meanwhile() => Scenario.PlayAsync(async site =>
-    {
-        Semaphores one = site.Start().Semaphores;
-        Semaphores two = site.Start().Semaphores;
-        int before = 0;
-        int after = 0;
-        for (int moment = 0; moment < 80; moment++)
+    public Task M2_nothing_is_granted_on_a_limit_that_was_lowered_meanwhile() =>
+        Scenario.PlayAsync(async site =>
         {
-            string name = $"s{moment}";
-            await two.SetAsync(name, new SemaphoreSettings(2), StateCondition.None, null, default);
-            await SemaphoreTests.GrantedAsync(two.AcquireAsync(name, SemaphoreTests.Permits(), default));
+            Semaphores one = site.Start().Semaphores;
+            Semaphores two = site.Start().Semaphores;
+            int before = 0;
+            int after = 0;
+            for (int moment = 0; moment < 80; moment++)
+            {
+                string name = $"s{moment}";
+                await two.SetAsync(name, new SemaphoreSettings(2), StateCondition.None, null, default);
+                await SemaphoreTests.GrantedAsync(two.AcquireAsync(name, SemaphoreTests.Permits(), default));
 
-            Task<PermitResult> acquiring = one.AcquireAsync(name, SemaphoreTests.Permits(), default);
-            await site.PassAsync(TimeSpan.FromMicroseconds(200 * moment));
-            long lowered = (await two.SetAsync(name, new SemaphoreSettings(1), StateCondition.None, null, default))!.Version!.Value;
+                Task<PermitResult> acquiring = one.AcquireAsync(name, SemaphoreTests.Permits(), default);
+                await site.PassAsync(TimeSpan.FromMicroseconds(200 * moment));
+                long lowered = (await two.SetAsync(name, new SemaphoreSettings(1), StateCondition.None, null, default))!.Version!.Value;
 
-            PermitResult result = await acquiring;
-            Assert.True(result is not PermitResult.Granted(var grant) || grant.FencingToken <= lowered, $"after {moment} steps there is one permit, and two are out");
-            before += result is PermitResult.Granted ? 1 : 0;
-            after += result is PermitResult.NoPermits ? 1 : 0;
-        }
+                PermitResult result = await acquiring;
+                Assert.True(
+                    result is not PermitResult.Granted(var grant) || grant.FencingToken <= lowered,
+                    $"after {moment} steps there is one permit, and two are out"
+                );
+                before += result is PermitResult.Granted ? 1 : 0;
+                after += result is PermitResult.NoPermits ? 1 : 0;
+            }
 
-        Assert.True(before > 5 && after > 5, $"{before} acquisitions came before the limit was lowered, and {after} after that");
-    });
+            Assert.True(before > 5 && after > 5, $"{before} acquisitions came before the limit was lowered, and {after} after that");
+        });
 
     [Fact]
-    public Task A_thousand_wait_for_one_semaphore_and_are_served_in_their_order() => Scenario.PlayAsync(async site =>
-    {
-        const int clients = 1_000;
-        const int limit = 10;
-        Semaphores[] all = [site.Start().Semaphores, site.Start().Semaphores];
-        await all[0].SetAsync("s", new SemaphoreSettings(limit), StateCondition.None, null, default);
-        PermitGrant blocking = await SemaphoreTests.GrantedAsync(all[0].AcquireAsync("s", SemaphoreTests.Permits(limit), default));
-        var held = new HashSet<int>();
-        var order = new List<(int Client, long Token)>();
-        var clientsOf = new List<Task>();
-        for (int i = 0; i < clients; i++)
+    public Task A_thousand_wait_for_one_semaphore_and_are_served_in_their_order() =>
+        Scenario.PlayAsync(async site =>
         {
-            int client = i;
-            clientsOf.Add(ServeAsync(client));
-            if (i % 100 == 99)
+            const int clients = 1_000;
+            const int limit = 10;
+            Semaphores[] all = [site.Start().Semaphores, site.Start().Semaphores];
+            await all[0].SetAsync("s", new SemaphoreSettings(limit), StateCondition.None, null, default);
+            PermitGrant blocking = await SemaphoreTests.GrantedAsync(all[0].AcquireAsync("s", SemaphoreTests.Permits(limit), default));
+            var held = new HashSet<int>();
+            var order = new List<(int Client, long Token)>();
+            var clientsOf = new List<Task>();
+            for (int i = 0; i < clients; i++)
             {
-                await Eventually.TrueAsync($"{i + 1} wait", async () => (await all[0].GetAsync("s", default))!.QueueLength == client + 1);
+                int client = i;
+                clientsOf.Add(ServeAsync(client));
+                if (i % 100 == 99)
+                {
+                    await Eventually.TrueAsync($"{i + 1} wait", async () =>
+                        (await all[0].GetAsync("s", default))!.QueueLength == client + 1
+                    );
+                }
             }
-        }
 
-        TimeSpan begun = site.Now;
-        await all[1].ReleaseAsync("s", blocking.LeaseId, null);
-        await Task.WhenAll(clientsOf);
+            TimeSpan begun = site.Now;
+            await all[1].ReleaseAsync("s", blocking.LeaseId, null);
+            await Task.WhenAll(clientsOf);
 
-        // Those of one hundred came at the same time.
-        Assert.All(order.Zip(order.Skip(1)), pair => Assert.True(
-            pair.First.Client / 100 <= pair.Second.Client / 100 || pair.First.Token == pair.Second.Token, $"{pair.Second.Client} was served after {pair.First.Client}"));
-        Assert.InRange(site.Now - begun, TimeSpan.Zero, TimeSpan.FromSeconds(20));
-        Assert.Equal(limit, (await all[0].GetAsync("s", default))!.Available);
+            // Those of one hundred came at the same time.
+            Assert.All(order.Zip(order.Skip(1)), pair =>
+                Assert.True(
+                    pair.First.Client / 100 <= pair.Second.Client / 100 || pair.First.Token == pair.Second.Token,
+                    $"{pair.Second.Client} was served after {pair.First.Client}"
+                )
+            );
+            Assert.InRange(site.Now - begun, TimeSpan.Zero, TimeSpan.FromSeconds(20));
+            Assert.Equal(limit, (await all[0].GetAsync("s", default))!.Available);
 
-        async Task ServeAsync(int client)
-        {
-            Semaphores mine = all[client % 2];
-            PermitGrant grant = await SemaphoreTests.GrantedAsync(
-                mine.AcquireAsync("s", SemaphoreTests.Permits(wait: TimeSpan.FromMinutes(10)), default), TimeSpan.FromMinutes(10));
-            held.Add(client);
-            order.Add((client, grant.FencingToken));
-            Assert.True(held.Count <= limit, $"{held.Count} permits are out");
-            await site.PassAsync(TimeSpan.FromMilliseconds(1));
-            held.Remove(client);
-            Assert.True(await mine.ReleaseAsync("s", grant.LeaseId, null));
-        }
-    });
+            async Task ServeAsync(int client)
+            {
+                Semaphores mine = all[client % 2];
+                PermitGrant grant = await SemaphoreTests.GrantedAsync(
+                    mine.AcquireAsync("s", SemaphoreTests.Permits(wait: TimeSpan.FromMinutes(10)), default),
+                    TimeSpan.FromMinutes(10)
+                );
+                held.Add(client);
+                order.Add((client, grant.FencingToken));
+                Assert.True(held.Count <= limit, $"{held.Count} permits are out");
+                await site.PassAsync(TimeSpan.FromMilliseconds(1));
+                held.Remove(client);
+                Assert.True(await mine.ReleaseAsync("s", grant.LeaseId, null));
+            }
+        });
 }

@@ -50,7 +50,8 @@ public sealed class AlarmTests
             TimeProvider.System,
             s_pause,
             _ => ++turns == 1 ? throw new InvalidOperationException("ours") : null,
-            told => reason = told);
+            told => reason = told
+        );
 
         alarm.SetFor(0);
 

@@ -17,12 +17,13 @@ public sealed class BackgroundLoopTests
         var reasons = new List<string>();
         var again = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         int done = 0;
-        Task WorkAsync(CancellationToken stop) => ++done switch
-        {
-            1 => throw new StoreUnavailableException("no answer"),
-            2 => throw new InvalidOperationException("a fault of ours"),
-            _ => Task.FromResult(again.TrySetResult()),
-        };
+        Task WorkAsync(CancellationToken stop) =>
+            ++done switch
+            {
+                1 => throw new StoreUnavailableException("no answer"),
+                2 => throw new InvalidOperationException("a fault of ours"),
+                _ => Task.FromResult(again.TrySetResult()),
+            };
 
         if (atIntervals)
         {

@@ -35,11 +35,14 @@ public sealed class EveryUnitTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
 
     [Theory]
     [MemberData(nameof(All))]
-    public Task Its_effect_is_there_exactly_once(Change change) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await HappensOnceAsync(instance, change, () => Losses.Arrange(instance, loss));
-    });
+    public Task Its_effect_is_there_exactly_once(Change change) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance instance = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await HappensOnceAsync(instance, change, () => Losses.Arrange(instance, loss));
+            }
+        );
 
     /// <summary>Both what was done and what was not, when the session goes on with another server.</summary>
     [Fact]
@@ -48,30 +51,33 @@ public sealed class EveryUnitTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
 
     [Theory]
     [MemberData(nameof(All))]
-    public Task Of_two_instances_on_one_resource_each_has_its_effect_exactly_once(Change change) => Losses.OfEveryKindAsync(async (loss, markerVersions) =>
-    {
-        await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
-        await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        string[] prepared = await PrepareAsync(one, change);
-        await two.CommitAsync(new AtomicWrite("/").Check("/", -1));
-        Func<Task?, Task> lose = Losses.Arrange(one, loss);
+    public Task Of_two_instances_on_one_resource_each_has_its_effect_exactly_once(Change change) =>
+        Losses.OfEveryKindAsync(
+            async (loss, markerVersions) =>
+            {
+                await using TestInstance one = await TestInstance.StartAsync(zookeeper, markerVersions: markerVersions);
+                await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
+                string[] prepared = await PrepareAsync(one, change);
+                await two.CommitAsync(new AtomicWrite("/").Check("/", -1));
+                Func<Task?, Task> lose = Losses.Arrange(one, loss);
 
-        Task<string>[] calls = [CallAsync(one, change, prepared), CallAsync(two, change, prepared)];
-        await lose(calls[0]);
-        string[] answers = await Eventually.CompletesAsync("the calls are answered", Task.WhenAll(calls));
+                Task<string>[] calls = [CallAsync(one, change, prepared), CallAsync(two, change, prepared)];
+                await lose(calls[0]);
+                string[] answers = await Eventually.CompletesAsync("the calls are answered", Task.WhenAll(calls));
 
-        bool sameRequest = IsKeyed(change);
-        if (sameRequest)
-        {
-            Assert.Equal(answers[0], answers[1]);
-        }
-        else
-        {
-            Assert.NotEqual(answers[0], answers[1]);
-        }
+                bool sameRequest = IsKeyed(change);
+                if (sameRequest)
+                {
+                    Assert.Equal(answers[0], answers[1]);
+                }
+                else
+                {
+                    Assert.NotEqual(answers[0], answers[1]);
+                }
 
-        await AssertOnceAsync(one, change, answers.Min(StringComparer.Ordinal)!, times: sameRequest ? 1 : 2);
-    });
+                await AssertOnceAsync(one, change, answers.Min(StringComparer.Ordinal)!, times: sameRequest ? 1 : 2);
+            }
+        );
 
     private static async Task HappensOnceAsync(TestInstance instance, Change change, Func<Func<Task?, Task>> arrange)
     {
@@ -107,7 +113,11 @@ public sealed class EveryUnitTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
         if (change is Change.FirstDelivery or Change.KeyedDelivery)
         {
             // The deliveries' segment.
-            await instance.Direct.CreateAsync($"{(await instance.Queue.TreeAsync())!.Value.Shelf(Shelf.Deliveries)}/0-0", default, CreateMode.Persistent);
+            await instance.Direct.CreateAsync(
+                $"{(await instance.Queue.TreeAsync())!.Value.Shelf(Shelf.Deliveries)}/0-0",
+                default,
+                CreateMode.Persistent
+            );
             return [];
         }
 
@@ -130,9 +140,13 @@ public sealed class EveryUnitTests(ZooKeeperFixture zookeeper) : IClassFixture<Z
                 return $"{(await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, s_never)).Value}";
             case Change.Setting or Change.KeyedSetting:
                 // Carried out twice it would not find its condition the second time.
-                return await instance.Counters.SetAsync("c", 2, Unchanged(prepared), key, s_never) is { } set ? $"2 at {set.Version}" : "refused";
+                return await instance.Counters.SetAsync("c", 2, Unchanged(prepared), key, s_never) is { } set
+                    ? $"2 at {set.Version}"
+                    : "refused";
             case Change.Removal or Change.KeyedRemoval:
-                return await instance.Counters.RemoveAsync("c", Unchanged(prepared), key, s_never) == RemoveResult.Removed ? "done" : "refused";
+                return await instance.Counters.RemoveAsync("c", Unchanged(prepared), key, s_never) == RemoveResult.Removed
+                    ? "done"
+                    : "refused";
             case Change.Enqueue or Change.KeyedEnqueue:
                 return string.Join(',', await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), key, s_never));
             case Change.FirstDelivery or Change.LaterDelivery or Change.KeyedDelivery:

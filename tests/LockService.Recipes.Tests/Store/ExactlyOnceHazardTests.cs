@@ -30,9 +30,9 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
         await instance.Direct.DeleteAsync("/p/a");
 
         // What an abandoned session may still have on its way.
-        TransactionResult late = await instance.Direct.CommitAsync(new Transaction()
-            .SetData(marker, "2"u8.ToArray(), expected)
-            .Create("/p/a", default, CreateMode.Persistent));
+        TransactionResult late = await instance.Direct.CommitAsync(
+            new Transaction().SetData(marker, "2"u8.ToArray(), expected).Create("/p/a", default, CreateMode.Persistent)
+        );
 
         Assert.Equal((false, 0, ErrorCode.BadVersion), (late.Committed, late.FailedIndex, late.Error));
         Assert.Null(await instance.Direct.ExistsAsync("/p/a"));
@@ -43,8 +43,13 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     {
         await using TestInstance one = await TestInstance.StartAsync(zookeeper);
         await using TestInstance two = await TestInstance.StartAsync(zookeeper, one.Chroot);
-        var unclaimed = new AtomicWrite("c").Create("/c", "5"u8.ToArray(), CreateMode.Persistent).Create("/record", default, CreateMode.Persistent);
-        var again = new AtomicWrite("c").Delete("/c", -1).Create("/c", "10"u8.ToArray(), CreateMode.Persistent).Create("/record", default, CreateMode.Persistent);
+        var unclaimed = new AtomicWrite("c")
+            .Create("/c", "5"u8.ToArray(), CreateMode.Persistent)
+            .Create("/record", default, CreateMode.Persistent);
+        var again = new AtomicWrite("c")
+            .Delete("/c", -1)
+            .Create("/c", "10"u8.ToArray(), CreateMode.Persistent)
+            .Create("/record", default, CreateMode.Persistent);
 
         CommitResult[] results = [await one.CommitAsync(unclaimed), await two.CommitAsync(again)];
 
@@ -53,17 +58,18 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     }
 
     [Fact]
-    public Task E8_an_acknowledgement_that_comes_late_touches_nothing_of_the_next_delivery() => Scenario.PlayAsync(async site =>
-    {
-        Queues queues = site.Start().Queues;
-        await queues.EnqueueAsync("q", QueueTests.Bodies(1), s_never);
-        LeasedMessage late = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(500), s_never));
-        LeasedMessage next = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, s_never));
+    public Task E8_an_acknowledgement_that_comes_late_touches_nothing_of_the_next_delivery() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Queues queues = site.Start().Queues;
+            await queues.EnqueueAsync("q", QueueTests.Bodies(1), s_never);
+            LeasedMessage late = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromMilliseconds(500), s_never));
+            LeasedMessage next = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(30), s_lease, s_never));
 
-        Assert.Equal([late.LeaseId], await queues.AckAsync("q", [late.LeaseId], s_never));
+            Assert.Equal([late.LeaseId], await queues.AckAsync("q", [late.LeaseId], s_never));
 
-        Assert.Empty(await queues.AckAsync("q", [next.LeaseId], s_never));
-    });
+            Assert.Empty(await queues.AckAsync("q", [next.LeaseId], s_never));
+        });
 
     [Fact]
     public async Task E9_a_counter_that_was_removed_and_made_again_has_no_version_it_had_before()
@@ -81,25 +87,26 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     }
 
     [Fact]
-    public Task A_replayed_dequeue_gives_the_same_messages_on_leases_that_begin_anew() => Scenario.PlayAsync(async site =>
-    {
-        Queues one = site.Start().Queues;
-        Queues two = site.Start().Queues;
-        await one.EnqueueAsync("q", QueueTests.Bodies(1, 2), s_never);
-        var lease = TimeSpan.FromSeconds(3);
-        IReadOnlyList<LeasedMessage> first = await DequeueAsync(one, "k", lease);
-
-        IReadOnlyList<LeasedMessage> last = first;
-        for (int i = 0; i < 5; i++)
+    public Task A_replayed_dequeue_gives_the_same_messages_on_leases_that_begin_anew() =>
+        Scenario.PlayAsync(async site =>
         {
-            await site.PassAsync(lease * 0.95);
-            last = await DequeueAsync(two, "k", lease);
-        }
+            Queues one = site.Start().Queues;
+            Queues two = site.Start().Queues;
+            await one.EnqueueAsync("q", QueueTests.Bodies(1, 2), s_never);
+            var lease = TimeSpan.FromSeconds(3);
+            IReadOnlyList<LeasedMessage> first = await DequeueAsync(one, "k", lease);
 
-        Assert.Equal(first.Select(Shown), last.Select(Shown));
-        Assert.All(last, message => Assert.Equal(1, message.DeliveryCount));
-        Assert.Empty(await one.AckAsync("q", [.. first.Select(message => message.LeaseId)], s_never));
-    });
+            IReadOnlyList<LeasedMessage> last = first;
+            for (int i = 0; i < 5; i++)
+            {
+                await site.PassAsync(lease * 0.95);
+                last = await DequeueAsync(two, "k", lease);
+            }
+
+            Assert.Equal(first.Select(Shown), last.Select(Shown));
+            Assert.All(last, message => Assert.Equal(1, message.DeliveryCount));
+            Assert.Empty(await one.AckAsync("q", [.. first.Select(message => message.LeaseId)], s_never));
+        });
 
     [Fact]
     public async Task A_replayed_dequeue_leaves_out_what_is_not_the_callers_any_more_and_shortens_no_lease()
@@ -129,14 +136,22 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
         Task dropped = one.Proxy.DropNextReply(RequestKind.Multi);
         one.Proxy.Refuse();
         Task<IReadOnlyList<LeasedMessage>> lost = one.Queues.DequeueAsync(
-            "q", 2, TimeSpan.Zero, s_lease, IdempotentRequestsTests.Request("k"), leaving.Token);
+            "q",
+            2,
+            TimeSpan.Zero,
+            s_lease,
+            IdempotentRequestsTests.Request("k"),
+            leaving.Token
+        );
         await Eventually.CompletesAsync("the reply is lost", dropped);
         await leaving.CancelAsync();
         one.Proxy.Admit();
         await Eventually.TrueAsync("the caller has left", () => lost.IsCompleted);
 
         IReadOnlyList<LeasedMessage> again = [];
-        await Eventually.TrueAsync("the lost lane is settled", async () => (again = await DequeueAsync(two.Queues, "k", s_lease)).Count > 0);
+        await Eventually.TrueAsync("the lost lane is settled", async () =>
+            (again = await DequeueAsync(two.Queues, "k", s_lease)).Count > 0
+        );
 
         Assert.Equal(again.Select(Shown), (await DequeueAsync(one.Queues, "k", s_lease)).Select(Shown));
         Assert.All(again, message => Assert.Equal(1, message.DeliveryCount));
@@ -150,7 +165,9 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await instance.Queues.EnqueueAsync("q", QueueTests.Bodies(0), IdempotentRequestsTests.Request("warm"), s_never);
 
-        IReadOnlyList<string>[] ids = await LosingAsync(instance, sessionToo, key => instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), key, s_never));
+        IReadOnlyList<string>[] ids = await LosingAsync(instance, sessionToo, key =>
+            instance.Queues.EnqueueAsync("q", QueueTests.Bodies(1, 2), key, s_never)
+        );
         IReadOnlyList<LeasedMessage> all = await instance.Queues.DequeueAsync("q", 10, TimeSpan.Zero, s_lease, s_never);
         string[] leases = [.. all.Select(message => message.LeaseId)];
         IReadOnlyList<string>[] acks = await LosingAsync(instance, sessionToo, key => instance.Queues.AckAsync("q", leases, key, s_never));
@@ -180,5 +197,6 @@ public sealed class ExactlyOnceHazardTests(ZooKeeperFixture zookeeper) : IClassF
     private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(Queues queues, string key, TimeSpan lease) =>
         queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, IdempotentRequestsTests.Request(key), s_never);
 
-    private static string Shown(LeasedMessage message) => $"{message.MessageId} {message.LeaseId} {Encoding.UTF8.GetString(message.Body.Span)}";
+    private static string Shown(LeasedMessage message) =>
+        $"{message.MessageId} {message.LeaseId} {Encoding.UTF8.GetString(message.Body.Span)}";
 }

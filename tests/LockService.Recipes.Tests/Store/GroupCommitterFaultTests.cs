@@ -88,8 +88,9 @@ public sealed class GroupCommitterFaultTests(ZooKeeperFixture zookeeper, ITestOu
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper, storeDeadline: s_shortDeadline);
         await CutOffAsync(instance);
 
-        await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent)));
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent))
+        );
 
         await ReconnectAsync(instance);
         Assert.Null(await instance.Direct.ExistsAsync("/a"));
@@ -105,7 +106,8 @@ public sealed class GroupCommitterFaultTests(ZooKeeperFixture zookeeper, ITestOu
         instance.Proxy.Refuse();
 
         Task<CommitResult> unit = instance.CommitAsync(
-            new AtomicWrite("a") { Unclaimed = unclaimed.SetResult }.Create("/n", default, CreateMode.Persistent));
+            new AtomicWrite("a") { Unclaimed = unclaimed.SetResult }.Create("/n", default, CreateMode.Persistent)
+        );
         await dropped;
         await Assert.ThrowsAsync<EffectUnknownException>(() => unit);
         Assert.False(unclaimed.Task.IsCompleted);
@@ -161,8 +163,13 @@ public sealed class GroupCommitterFaultTests(ZooKeeperFixture zookeeper, ITestOu
         for (int i = 0; i < 25; i++)
         {
             Func<Task?, Task> lose = Losses.Arrange(instance, (Loss)random.Next(3));
-            Task<CommitResult[]> units = Task.WhenAll(Enumerable.Range(0, random.Next(1, 30)).Select(
-                _ => instance.CommitAsync(new AtomicWrite("p").Create($"/p/{Guid.NewGuid():N}", default, CreateMode.Persistent))));
+            Task<CommitResult[]> units = Task.WhenAll(
+                Enumerable
+                    .Range(0, random.Next(1, 30))
+                    .Select(_ =>
+                        instance.CommitAsync(new AtomicWrite("p").Create($"/p/{Guid.NewGuid():N}", default, CreateMode.Persistent))
+                    )
+            );
             await lose(null);
             all.AddRange(await Eventually.CompletesAsync("the units are answered", units));
         }

@@ -56,8 +56,15 @@ public sealed class GroupCommitterLoadTests(ZooKeeperFixture zookeeper) : IClass
         using var leaving = new CancellationTokenSource();
         Task<CommitResult>[] waiting =
         [
-            .. Enumerable.Range(0, 32 * 20).Select(i => instance.Lanes.CommitAsync(
-                new AtomicWrite("/hot").SetData("/hot", i % 32 == 0 ? body : default, 17), s_unlimited, leaving.Token)),
+            .. Enumerable
+                .Range(0, 32 * 20)
+                .Select(i =>
+                    instance.Lanes.CommitAsync(
+                        new AtomicWrite("/hot").SetData("/hot", i % 32 == 0 ? body : default, 17),
+                        s_unlimited,
+                        leaving.Token
+                    )
+                ),
         ];
 
         Assert.DoesNotContain(waiting, unit => unit.IsCompleted);
@@ -176,15 +183,17 @@ public sealed class GroupCommitterLoadTests(ZooKeeperFixture zookeeper) : IClass
         metrics.For("b", new UnitQueue(1, 1));
         var seen = new List<string>();
         using var listener = new MeterListener();
-        listener.SetMeasurementEventCallback<long>((_, _, tags, _) =>
-        {
-            if (seen.Count == 0)
+        listener.SetMeasurementEventCallback<long>(
+            (_, _, tags, _) =>
             {
-                metrics.For("c", new UnitQueue(1, 1));
-            }
+                if (seen.Count == 0)
+                {
+                    metrics.For("c", new UnitQueue(1, 1));
+                }
 
-            seen.Add((string)tags[0].Value!);
-        });
+                seen.Add((string)tags[0].Value!);
+            }
+        );
         listener.InstrumentPublished = (instrument, to) =>
         {
             if (instrument.Meter == metrics.Meter && instrument.Name == "lockservice.commit.waiting")
@@ -213,7 +222,11 @@ public sealed class GroupCommitterLoadTests(ZooKeeperFixture zookeeper) : IClass
         await Assert.ThrowsAsync<StoreUnavailableException>(() => CommitAsync(instance, Creation("/refused")));
 
         instance.Proxy.Resume();
-        CommitResult[] results = await Eventually.CompletesAsync("those that waited are answered", Task.WhenAll(waiting), TimeSpan.FromMinutes(2));
+        CommitResult[] results = await Eventually.CompletesAsync(
+            "those that waited are answered",
+            Task.WhenAll(waiting),
+            TimeSpan.FromMinutes(2)
+        );
         await first;
         Assert.All(results, result => Assert.True(result.Committed));
         Assert.Null(await instance.Direct.ExistsAsync("/refused"));
@@ -229,12 +242,20 @@ public sealed class GroupCommitterLoadTests(ZooKeeperFixture zookeeper) : IClass
         using var leaving = new CancellationTokenSource();
         Task<CommitResult>[] waiting =
         [
-            .. Enumerable.Range(0, 74).Select(i => instance.Lanes.CommitAsync(
-                new AtomicWrite($"{i}").Create($"/large{i}", body, CreateMode.Persistent), s_unlimited, leaving.Token)),
+            .. Enumerable
+                .Range(0, 74)
+                .Select(i =>
+                    instance.Lanes.CommitAsync(
+                        new AtomicWrite($"{i}").Create($"/large{i}", body, CreateMode.Persistent),
+                        s_unlimited,
+                        leaving.Token
+                    )
+                ),
         ];
 
-        await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => CommitAsync(instance, new AtomicWrite("x").Create("/refused", body, CreateMode.Persistent)));
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            CommitAsync(instance, new AtomicWrite("x").Create("/refused", body, CreateMode.Persistent))
+        );
 
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
@@ -249,7 +270,10 @@ public sealed class GroupCommitterLoadTests(ZooKeeperFixture zookeeper) : IClass
         using var seen = new Measurements(instance.Lanes.Metrics.Meter);
         await instance.CommitAsync(Creation("/a"));
         Task<CommitResult> first = await StallAsync(instance);
-        Task<CommitResult>[] others = [.. Enumerable.Range(0, 5).Select(i => instance.CommitAsync(i == 0 ? Creation("/a") : Creation($"/{i}")))];
+        Task<CommitResult>[] others =
+        [
+            .. Enumerable.Range(0, 5).Select(i => instance.CommitAsync(i == 0 ? Creation("/a") : Creation($"/{i}"))),
+        ];
 
         Assert.Equal(5, seen.Observe("lockservice.commit.waiting"));
         instance.Proxy.Resume();
@@ -308,7 +332,8 @@ public sealed class GroupCommitterLoadTests(ZooKeeperFixture zookeeper) : IClass
             _listener.Start();
         }
 
-        internal IReadOnlyList<double> Of(string name) => [.. _seen.Where(measured => measured.Name == name).Select(measured => measured.Value)];
+        internal IReadOnlyList<double> Of(string name) =>
+            [.. _seen.Where(measured => measured.Name == name).Select(measured => measured.Value)];
 
         /// <summary>What an instrument tells that has to be asked, over all tags.</summary>
         internal double Observe(string name)

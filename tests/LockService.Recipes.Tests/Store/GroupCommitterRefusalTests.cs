@@ -70,7 +70,15 @@ public sealed class GroupCommitterRefusalTests(ZooKeeperFixture zookeeper) : ICl
             (New().Delete("/parent/child", 0).Delete("/parent", 0), ErrorCode.Ok, -1),
             (New().Create("/open/a", default, CreateMode.Persistent).Check("/changed", 0), ErrorCode.BadVersion, 1),
             (New().SetData("/open", default, 0).Check("/open", 1), ErrorCode.Ok, -1),
-            .. Enumerable.Range(0, 40).Select(i => (i % 2 == 0 ? New().Create($"/missing/{i}", default, CreateMode.Persistent) : New().Delete($"/{i}", 3), ErrorCode.NoNode, 0)),
+            .. Enumerable
+                .Range(0, 40)
+                .Select(i =>
+                    (
+                        i % 2 == 0 ? New().Create($"/missing/{i}", default, CreateMode.Persistent) : New().Delete($"/{i}", 3),
+                        ErrorCode.NoNode,
+                        0
+                    )
+                ),
         ];
         Task<CommitResult>[] answers = [.. units.Select(one => instance.CommitAsync(one.Unit))];
         instance.Proxy.Resume();
@@ -90,8 +98,9 @@ public sealed class GroupCommitterRefusalTests(ZooKeeperFixture zookeeper) : ICl
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await CloseAsync(instance, "/lockservice/commit");
 
-        await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => Eventually.CompletesAsync("the unit is answered", instance.CommitAsync(Creation("/a")), s_soon));
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Eventually.CompletesAsync("the unit is answered", instance.CommitAsync(Creation("/a")), s_soon)
+        );
 
         await instance.Direct.SetAclAsync("/lockservice/commit", Acl.Open, -1);
         Assert.True((await instance.CommitAsync(Creation("/b"))).Committed);
@@ -99,7 +108,12 @@ public sealed class GroupCommitterRefusalTests(ZooKeeperFixture zookeeper) : ICl
     }
 
     private static async Task CloseAsync(TestInstance instance, string path) =>
-        await instance.Direct.CreateAsync(path, default, CreateMode.Persistent, [new Acl(Permissions.Read | Permissions.Admin, "world", "anyone")]);
+        await instance.Direct.CreateAsync(
+            path,
+            default,
+            CreateMode.Persistent,
+            [new Acl(Permissions.Read | Permissions.Admin, "world", "anyone")]
+        );
 
     private static AtomicWrite Creation(string path) => new AtomicWrite(path).Create(path, default, CreateMode.Persistent);
 

@@ -83,7 +83,11 @@ public sealed class GroupCommitterRotationTests(ZooKeeperFixture zookeeper) : IC
 
         Assert.All(results, result => Assert.True(result.Committed));
         Assert.Equal(20, (await instance.Direct.GetChildrenAsync("/p"))!.Names.Count);
-        Assert.EndsWith(".1", Assert.Single((await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names), StringComparison.Ordinal);
+        Assert.EndsWith(
+            ".1",
+            Assert.Single((await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

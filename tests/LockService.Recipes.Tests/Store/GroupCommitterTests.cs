@@ -14,7 +14,8 @@ public sealed class GroupCommitterTests(ZooKeeperFixture zookeeper) : IClassFixt
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
         CommitResult result = await instance.CommitAsync(
-            new AtomicWrite("a").Create("/a", default, CreateMode.Persistent).Create("/a/n", default, CreateMode.Persistent));
+            new AtomicWrite("a").Create("/a", default, CreateMode.Persistent).Create("/a/n", default, CreateMode.Persistent)
+        );
 
         Stat? node = await instance.Direct.ExistsAsync("/a/n");
         Assert.Equal(node?.CreatedZxid, result.Zxid);
@@ -30,7 +31,11 @@ public sealed class GroupCommitterTests(ZooKeeperFixture zookeeper) : IClassFixt
         await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
 
         Task<CommitResult>[] others =
-            [.. Enumerable.Range(0, 20).Select(i => instance.CommitAsync(new AtomicWrite($"{i}").Create($"/{i}", default, CreateMode.Persistent)))];
+        [
+            .. Enumerable
+                .Range(0, 20)
+                .Select(i => instance.CommitAsync(new AtomicWrite($"{i}").Create($"/{i}", default, CreateMode.Persistent))),
+        ];
         instance.Proxy.Resume();
 
         long[] zxids = [.. (await Task.WhenAll(others)).Select(result => result.Zxid)];
@@ -47,7 +52,9 @@ public sealed class GroupCommitterTests(ZooKeeperFixture zookeeper) : IClassFixt
         Task<CommitResult>[] units =
         [
             instance.CommitAsync(new AtomicWrite("a").Create("/a", default, CreateMode.Persistent)),
-            instance.CommitAsync(new AtomicWrite("b").Create("/b", default, CreateMode.Persistent).Create("/taken", default, CreateMode.Persistent)),
+            instance.CommitAsync(
+                new AtomicWrite("b").Create("/b", default, CreateMode.Persistent).Create("/taken", default, CreateMode.Persistent)
+            ),
             instance.CommitAsync(new AtomicWrite("c").Create("/c", default, CreateMode.Persistent)),
         ];
         CommitResult[] results = await Task.WhenAll(units);
@@ -67,7 +74,8 @@ public sealed class GroupCommitterTests(ZooKeeperFixture zookeeper) : IClassFixt
         var part = new Touching();
 
         CommitResult result = await instance.CommitAsync(
-            new AtomicWrite("a").Create("/a", default, CreateMode.Persistent).Add(part, new UnitOperation.SetData("/touched", default, -1)));
+            new AtomicWrite("a").Create("/a", default, CreateMode.Persistent).Add(part, new UnitOperation.SetData("/touched", default, -1))
+        );
 
         Assert.True(result.Committed);
         Assert.True(part.IsDone);
@@ -80,7 +88,10 @@ public sealed class GroupCommitterTests(ZooKeeperFixture zookeeper) : IClassFixt
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
         CommitResult[] results = await Task.WhenAll(
-            Enumerable.Range(0, 2_000).Select(i => instance.CommitAsync(new AtomicWrite($"{i}").Create($"/{i}", default, CreateMode.Persistent))));
+            Enumerable
+                .Range(0, 2_000)
+                .Select(i => instance.CommitAsync(new AtomicWrite($"{i}").Create($"/{i}", default, CreateMode.Persistent)))
+        );
 
         Assert.All(results, result => Assert.True(result.Committed));
     }
@@ -90,7 +101,9 @@ public sealed class GroupCommitterTests(ZooKeeperFixture zookeeper) : IClassFixt
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
 
-        Task<CommitResult> large = instance.CommitAsync(new AtomicWrite("large").Create("/large", new byte[2_000_000], CreateMode.Persistent));
+        Task<CommitResult> large = instance.CommitAsync(
+            new AtomicWrite("large").Create("/large", new byte[2_000_000], CreateMode.Persistent)
+        );
         Task<CommitResult> small = instance.CommitAsync(new AtomicWrite("small").Create("/small", default, CreateMode.Persistent));
 
         await Assert.ThrowsAsync<StoreUnavailableException>(() => large);
@@ -106,7 +119,10 @@ public sealed class GroupCommitterTests(ZooKeeperFixture zookeeper) : IClassFixt
         Task<CommitResult> first = instance.CommitAsync(new AtomicWrite("first").Create("/first", default, CreateMode.Persistent));
         await Eventually.TrueAsync("the first batch is at the server", async () => await instance.Direct.ExistsAsync("/first") is not null);
         using var leaving = new CancellationTokenSource();
-        Task<CommitResult> second = instance.CommitAsync(new AtomicWrite("second").Create("/second", default, CreateMode.Persistent), leaving.Token);
+        Task<CommitResult> second = instance.CommitAsync(
+            new AtomicWrite("second").Create("/second", default, CreateMode.Persistent),
+            leaving.Token
+        );
 
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
@@ -126,7 +142,9 @@ public sealed class GroupCommitterTests(ZooKeeperFixture zookeeper) : IClassFixt
         var unclaimed = new TaskCompletionSource<CommitResult>();
         using var leaving = new CancellationTokenSource();
         Task<CommitResult> unit = instance.CommitAsync(
-            new AtomicWrite("a") { Unclaimed = unclaimed.SetResult }.Create("/a", default, CreateMode.Persistent), leaving.Token);
+            new AtomicWrite("a") { Unclaimed = unclaimed.SetResult }.Create("/a", default, CreateMode.Persistent),
+            leaving.Token
+        );
         await Eventually.TrueAsync("it is at the server", async () => await instance.Direct.ExistsAsync("/a") is not null);
 
         await leaving.CancelAsync();

@@ -25,7 +25,10 @@ public sealed class HotMinutesTests
             }
         }
 
-        string[] first = [.. minutes.Sum().OrderByDescending(one => one.Value.Grants).Take(20).Select(one => $"{one.Key} {one.Value.Grants}")];
+        string[] first =
+        [
+            .. minutes.Sum().OrderByDescending(one => one.Value.Grants).Take(20).Select(one => $"{one.Key} {one.Value.Grants}"),
+        ];
 
         Assert.Equal(Enumerable.Range(0, 20).Reverse().Select(hot => $"/root/locks/hot-{hot} {100 * (20 + hot)}"), first);
     }
@@ -38,7 +41,16 @@ public sealed class HotMinutesTests
         minutes.Add("/root/locks/held", new HotUsage { Held = TimeSpan.FromHours(1) });
         for (int i = 0; i < 10_000; i++)
         {
-            minutes.Add($"/root/locks/busy-{i % 5_000}", new HotUsage { Grants = 1, Waits = 1, Waited = TimeSpan.FromMilliseconds(5), Held = TimeSpan.FromMilliseconds(5) });
+            minutes.Add(
+                $"/root/locks/busy-{i % 5_000}",
+                new HotUsage
+                {
+                    Grants = 1,
+                    Waits = 1,
+                    Waited = TimeSpan.FromMilliseconds(5),
+                    Held = TimeSpan.FromMilliseconds(5),
+                }
+            );
         }
 
         Assert.Equal("/root/locks/waited", minutes.Sum().MaxBy(one => one.Value.Waited).Key);

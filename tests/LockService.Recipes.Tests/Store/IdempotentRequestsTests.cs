@@ -85,24 +85,27 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
-    public Task A_request_whose_outcome_was_unknown_is_settled_by_its_repetition() => Scenario.PlayAsync(async site =>
-    {
-        VirtualNetwork network = site.NewNetwork();
-        Counters one = site.Start(network: network).Counters;
-        Counters two = site.Start().Counters;
-        await one.IncrementAsync("c", new IncrementOptions { Key = Request("warm") }, default);
-        network.DropNextReply(RequestKind.Multi);
-        network.Refuse(TimeSpan.FromSeconds(10));
+    public Task A_request_whose_outcome_was_unknown_is_settled_by_its_repetition() =>
+        Scenario.PlayAsync(async site =>
+        {
+            VirtualNetwork network = site.NewNetwork();
+            Counters one = site.Start(network: network).Counters;
+            Counters two = site.Start().Counters;
+            await one.IncrementAsync("c", new IncrementOptions { Key = Request("warm") }, default);
+            network.DropNextReply(RequestKind.Multi);
+            network.Refuse(TimeSpan.FromSeconds(10));
 
-        await Assert.ThrowsAsync<EffectUnknownException>(() => one.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default));
-        IncrementResult settled = await two.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default);
-        await site.PassAsync(TimeSpan.FromSeconds(10));
-        IncrementResult there = await one.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default);
+            await Assert.ThrowsAsync<EffectUnknownException>(() =>
+                one.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default)
+            );
+            IncrementResult settled = await two.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default);
+            await site.PassAsync(TimeSpan.FromSeconds(10));
+            IncrementResult there = await one.IncrementAsync("c", new IncrementOptions { Key = Request("k") }, default);
 
-        Assert.Equal(new IncrementResult(2, 1, InRange: true), settled);
-        Assert.Equal(settled, there);
-        Assert.Equal(3, (await two.IncrementAsync("c", new IncrementOptions(), default)).Value);
-    });
+            Assert.Equal(new IncrementResult(2, 1, InRange: true), settled);
+            Assert.Equal(settled, there);
+            Assert.Equal(3, (await two.IncrementAsync("c", new IncrementOptions(), default)).Value);
+        });
 
     [Fact]
     public async Task A_refusal_is_not_kept_and_the_key_may_be_used_again()

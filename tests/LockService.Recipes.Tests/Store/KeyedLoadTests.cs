@@ -25,23 +25,33 @@ public sealed class KeyedLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper
         int answered = 0;
         long[] values = new long[keys];
 
-        Task done = Task.WhenAll(Enumerable.Range(0, 64).Select(async worker =>
-        {
-            for (int key; (key = Interlocked.Increment(ref next)) < keys;)
-            {
-                IncrementResult[] answers = await Task.WhenAll(Enumerable.Range(0, sendings[key]).Select(i => SendAsync(instances[(worker + i) % 2], key)));
-                Assert.Single(answers.Distinct());
-                values[key] = answers[0].Value;
-                Interlocked.Increment(ref answered);
-            }
-        }));
+        Task done = Task.WhenAll(
+            Enumerable
+                .Range(0, 64)
+                .Select(async worker =>
+                {
+                    for (int key; (key = Interlocked.Increment(ref next)) < keys; )
+                    {
+                        IncrementResult[] answers = await Task.WhenAll(
+                            Enumerable.Range(0, sendings[key]).Select(i => SendAsync(instances[(worker + i) % 2], key))
+                        );
+                        Assert.Single(answers.Distinct());
+                        values[key] = answers[0].Value;
+                        Interlocked.Increment(ref answered);
+                    }
+                })
+        );
         int faults = 0;
         while (!done.IsCompleted)
         {
             int before = Volatile.Read(ref answered);
             await StrikeAsync(instances[random.Next(2)], random, done);
             faults++;
-            await Eventually.TrueAsync("the increments go on", () => done.IsCompleted || Volatile.Read(ref answered) > before + (keys / 50), TimeSpan.FromMinutes(2));
+            await Eventually.TrueAsync(
+                "the increments go on",
+                () => done.IsCompleted || Volatile.Read(ref answered) > before + (keys / 50),
+                TimeSpan.FromMinutes(2)
+            );
         }
 
         await Eventually.CompletesAsync("all are answered", done);
@@ -70,7 +80,11 @@ public sealed class KeyedLoadTests(ZooKeeperFixture zookeeper, ITestOutputHelper
         {
             try
             {
-                return await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request($"{key}") }, s_never);
+                return await instance.Counters.IncrementAsync(
+                    "c",
+                    new IncrementOptions { Key = IdempotentRequestsTests.Request($"{key}") },
+                    s_never
+                );
             }
             catch (IdempotencyInProgressException)
             {

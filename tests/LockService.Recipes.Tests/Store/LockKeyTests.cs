@@ -56,8 +56,17 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         LockGrant held = await GrantedAsync(one, "before");
         Task<AcquireResult>[] waiting =
         [
-            .. new[] { one, two }.Select(instance => instance.Locks.AcquireAsync(
-                "l", Options(IdempotentRequestsTests.Request("k", scope: "l")) with { Wait = TimeSpan.FromMinutes(2), Ttl = TimeSpan.FromMinutes(2) }, s_never)),
+            .. new[] { one, two }.Select(instance =>
+                instance.Locks.AcquireAsync(
+                    "l",
+                    Options(IdempotentRequestsTests.Request("k", scope: "l")) with
+                    {
+                        Wait = TimeSpan.FromMinutes(2),
+                        Ttl = TimeSpan.FromMinutes(2),
+                    },
+                    s_never
+                )
+            ),
         ];
         await _instances.QueueIsAsync("l", 3);
 
@@ -85,72 +94,83 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public Task A_lease_lasts_from_each_repetition_on() => Scenario.PlayAsync(async site =>
-    {
-        Coordination one = site.Start();
-        Coordination two = site.Start();
-        var ttl = TimeSpan.FromSeconds(2);
-        LockGrant first = await GrantedAsync(one, "k", ttl);
-
-        for (int i = 0; i < 5; i++)
+    public Task A_lease_lasts_from_each_repetition_on() =>
+        Scenario.PlayAsync(async site =>
         {
-            await site.PassAsync(ttl * 0.95);
-            Assert.Equal(first.LeaseId, (await GrantedAsync(two, "k", ttl)).LeaseId);
-        }
+            Coordination one = site.Start();
+            Coordination two = site.Start();
+            var ttl = TimeSpan.FromSeconds(2);
+            LockGrant first = await GrantedAsync(one, "k", ttl);
 
-        Assert.NotNull(await one.Locks.RenewAsync("l", first.LeaseId, null, s_never));
-    });
+            for (int i = 0; i < 5; i++)
+            {
+                await site.PassAsync(ttl * 0.95);
+                Assert.Equal(first.LeaseId, (await GrantedAsync(two, "k", ttl)).LeaseId);
+            }
+
+            Assert.NotNull(await one.Locks.RenewAsync("l", first.LeaseId, null, s_never));
+        });
 
     [Fact]
-    public Task A_repetition_is_told_what_it_has_waited_itself_so_that_no_renewal_ends_the_lease_sooner_than_its_holder_believes() => Scenario.PlayAsync(async site =>
-    {
-        Coordination instance = site.Start();
-        LockGrant before = await GrantedAsync(instance, "before");
-        TimeSpan came = site.Now;
-        Task<LockGrant> waiting = GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
-        await site.PassAsync(TimeSpan.FromSeconds(5));
-        TimeSpan waited = site.Now - came;
-        await instance.Locks.ReleaseAsync("l", before.LeaseId);
-        LockGrant first = await waiting;
+    public Task A_repetition_is_told_what_it_has_waited_itself_so_that_no_renewal_ends_the_lease_sooner_than_its_holder_believes() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            LockGrant before = await GrantedAsync(instance, "before");
+            TimeSpan came = site.Now;
+            Task<LockGrant> waiting = GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
+            await site.PassAsync(TimeSpan.FromSeconds(5));
+            TimeSpan waited = site.Now - came;
+            await instance.Locks.ReleaseAsync("l", before.LeaseId);
+            LockGrant first = await waiting;
 
-        TimeSpan repeated = site.Now;
-        LockGrant again = await GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
-        TimeSpan believed = repeated + again.Waited + again.Ttl;
-        await instance.Locks.RenewAsync("l", first.LeaseId, null, s_never);
-        TimeSpan renewed = site.Now;
+            TimeSpan repeated = site.Now;
+            LockGrant again = await GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(20));
+            TimeSpan believed = repeated + again.Waited + again.Ttl;
+            await instance.Locks.RenewAsync("l", first.LeaseId, null, s_never);
+            TimeSpan renewed = site.Now;
 
-        Assert.InRange(first.Waited, waited - TimeSpan.FromMilliseconds(1), waited + TimeSpan.FromMilliseconds(5));
-        Assert.Equal(first.Ttl, again.Ttl);
-        Assert.InRange(believed, repeated + first.Ttl, renewed + (await site.Observer.RecordAsync("l")).Lease);
-    });
+            Assert.InRange(first.Waited, waited - TimeSpan.FromMilliseconds(1), waited + TimeSpan.FromMilliseconds(5));
+            Assert.Equal(first.Ttl, again.Ttl);
+            Assert.InRange(believed, repeated + first.Ttl, renewed + (await site.Observer.RecordAsync("l")).Lease);
+        });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Who_asks_again_within_ten_seconds_stands_where_it_stood_and_waits_for_its_whole_time_anew(bool elsewhere) => Scenario.PlayAsync(async site =>
-    {
-        (Coordination one, Coordination two) = (site.Start(), site.Start());
-        var ttl = TimeSpan.FromMinutes(5);
-        LockGrant held = await GrantedAsync(one, "before", ttl);
-        using var connection = new CancellationTokenSource();
-        AcquireOptions options = Options(IdempotentRequestsTests.Request("k", scope: "l")) with { Wait = TimeSpan.FromSeconds(20), Ttl = ttl };
-        Task<AcquireResult> broken = one.Locks.AcquireAsync("l", options, connection.Token);
-        await site.PassAsync(TimeSpan.FromSeconds(1));
-        Task<AcquireResult> behind = two.Locks.AcquireAsync("l", new AcquireOptions { Owner = "behind", Wait = TimeSpan.FromMinutes(5) }, s_never);
-        await site.PassAsync(TimeSpan.FromSeconds(14));
+    public Task Who_asks_again_within_ten_seconds_stands_where_it_stood_and_waits_for_its_whole_time_anew(bool elsewhere) =>
+        Scenario.PlayAsync(async site =>
+        {
+            (Coordination one, Coordination two) = (site.Start(), site.Start());
+            var ttl = TimeSpan.FromMinutes(5);
+            LockGrant held = await GrantedAsync(one, "before", ttl);
+            using var connection = new CancellationTokenSource();
+            AcquireOptions options = Options(IdempotentRequestsTests.Request("k", scope: "l")) with
+            {
+                Wait = TimeSpan.FromSeconds(20),
+                Ttl = ttl,
+            };
+            Task<AcquireResult> broken = one.Locks.AcquireAsync("l", options, connection.Token);
+            await site.PassAsync(TimeSpan.FromSeconds(1));
+            Task<AcquireResult> behind = two.Locks.AcquireAsync(
+                "l",
+                new AcquireOptions { Owner = "behind", Wait = TimeSpan.FromMinutes(5) },
+                s_never
+            );
+            await site.PassAsync(TimeSpan.FromSeconds(14));
 
-        await connection.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => broken);
-        await site.PassAsync(TimeSpan.FromSeconds(9));
-        Task<LockGrant> again = GrantedAsync(elsewhere ? two : one, "k", ttl, wait: TimeSpan.FromSeconds(20));
-        await site.PassAsync(TimeSpan.FromSeconds(15));
-        await one.Locks.ReleaseAsync("l", held.LeaseId);
+            await connection.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => broken);
+            await site.PassAsync(TimeSpan.FromSeconds(9));
+            Task<LockGrant> again = GrantedAsync(elsewhere ? two : one, "k", ttl, wait: TimeSpan.FromSeconds(20));
+            await site.PassAsync(TimeSpan.FromSeconds(15));
+            await one.Locks.ReleaseAsync("l", held.LeaseId);
 
-        LockGrant granted = await again;
-        Assert.False(behind.IsCompleted);
-        await one.Locks.ReleaseAsync("l", granted.LeaseId);
-        await behind;
-    });
+            LockGrant granted = await again;
+            Assert.False(behind.IsCompleted);
+            await one.Locks.ReleaseAsync("l", granted.LeaseId);
+            await behind;
+        });
 
     [Fact]
     public async Task A_repetition_that_comes_late_does_not_shorten_a_lease_that_was_renewed_for_longer()
@@ -161,7 +181,13 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(60), s_never);
 
         LockGrant again = await GrantedAsync(instance, "k", ttl: TimeSpan.FromSeconds(5));
-        LockGrant? renewed = await instance.Locks.RenewAsync("l", first.LeaseId, TimeSpan.FromSeconds(5), IdempotentRequestsTests.Request("r"), s_never);
+        LockGrant? renewed = await instance.Locks.RenewAsync(
+            "l",
+            first.LeaseId,
+            TimeSpan.FromSeconds(5),
+            IdempotentRequestsTests.Request("r"),
+            s_never
+        );
 
         Assert.Equal(TimeSpan.FromSeconds(5), again.Ttl);
         Assert.Equal(TimeSpan.FromSeconds(5), renewed!.Ttl);
@@ -183,26 +209,29 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
     }
 
     [Fact]
-    public Task A_lease_that_has_ended_is_not_granted_again_and_the_lock_is_not_taken() => Scenario.PlayAsync(async site =>
-    {
-        Coordination instance = site.Start();
-        await GrantedAsync(instance, "k", ttl: TimeSpan.FromMilliseconds(500));
-        await site.Observer.QueueIsAsync("l", 0);
-        KeyedRequest request = IdempotentRequestsTests.Request("k", scope: "l");
+    public Task A_lease_that_has_ended_is_not_granted_again_and_the_lock_is_not_taken() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            await GrantedAsync(instance, "k", ttl: TimeSpan.FromMilliseconds(500));
+            await site.Observer.QueueIsAsync("l", 0);
+            KeyedRequest request = IdempotentRequestsTests.Request("k", scope: "l");
 
-        AcquireResult again = await instance.Locks.AcquireAsync("l", Options(request, TimeSpan.FromMilliseconds(500)), s_never);
+            AcquireResult again = await instance.Locks.AcquireAsync("l", Options(request, TimeSpan.FromMilliseconds(500)), s_never);
 
-        Assert.IsType<AcquireResult.Ended>(again);
-        Assert.False(request.Replayed);
-        Assert.Empty(await site.Observer.ContendersAsync("l"));
-    });
+            Assert.IsType<AcquireResult.Ended>(again);
+            Assert.False(request.Replayed);
+            Assert.Empty(await site.Observer.ContendersAsync("l"));
+        });
 
     [Fact]
     public async Task A_refusal_is_not_kept()
     {
         Coordination instance = _instances.Start();
         LockGrant holder = await GrantedAsync(instance, "holder");
-        Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("l", Options(IdempotentRequestsTests.Request("k", scope: "l")), s_never));
+        Assert.IsType<AcquireResult.Held>(
+            await instance.Locks.AcquireAsync("l", Options(IdempotentRequestsTests.Request("k", scope: "l")), s_never)
+        );
         await instance.Locks.ReleaseAsync("l", holder.LeaseId);
 
         await GrantedAsync(instance, "k");
@@ -241,7 +270,11 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         await GrantedAsync(one, "warm", name: "other");
         using var leaving = new CancellationTokenSource();
         TimeSpan wait = waited ? TimeSpan.FromSeconds(20) : TimeSpan.Zero;
-        Task<AcquireResult> lost = one.Locks.AcquireAsync("l", Options(IdempotentRequestsTests.Request("k", scope: "l"), wait: wait), leaving.Token);
+        Task<AcquireResult> lost = one.Locks.AcquireAsync(
+            "l",
+            Options(IdempotentRequestsTests.Request("k", scope: "l"), wait: wait),
+            leaving.Token
+        );
         if (waited)
         {
             await _instances.QueueIsAsync("l", 2);
@@ -282,19 +315,36 @@ public sealed class LockKeyTests(ZooKeeperFixture zookeeper) : IClassFixture<Zoo
         Assert.Single(answers.Distinct());
         Assert.Equal(verb == "release" ? 0 : 1, (await _instances.ContendersAsync("l")).Count);
 
-        async Task<string> CallAsync(Coordination instance) => verb switch
-        {
-            "acquire" => (await GrantedAsync(instance, "k")).LeaseId,
-            "renew" => (await instance.Locks.RenewAsync("l", grant!.LeaseId, null, IdempotentRequestsTests.Request("k"), s_never))!.LeaseId,
-            _ => (await instance.Locks.ReleaseAsync("l", grant!.LeaseId, IdempotentRequestsTests.Request("k"))).ToString(),
-        };
+        async Task<string> CallAsync(Coordination instance) =>
+            verb switch
+            {
+                "acquire" => (await GrantedAsync(instance, "k")).LeaseId,
+                "renew" => (
+                    await instance.Locks.RenewAsync("l", grant!.LeaseId, null, IdempotentRequestsTests.Request("k"), s_never)
+                )!.LeaseId,
+                _ => (await instance.Locks.ReleaseAsync("l", grant!.LeaseId, IdempotentRequestsTests.Request("k"))).ToString(),
+            };
     }
 
     private static AcquireOptions Options(KeyedRequest key, TimeSpan? ttl = null, TimeSpan wait = default) =>
-        new() { Owner = "test", Ttl = ttl ?? TimeSpan.FromSeconds(30), Wait = wait, Key = key };
+        new()
+        {
+            Owner = "test",
+            Ttl = ttl ?? TimeSpan.FromSeconds(30),
+            Wait = wait,
+            Key = key,
+        };
 
-    private static Task<LockGrant> GrantedAsync(Coordination instance, string key, TimeSpan? ttl = null, TimeSpan wait = default, string name = "l") =>
-        Instances.GrantedAsync(instance.Locks.AcquireAsync(name, Options(IdempotentRequestsTests.Request(key, scope: name), ttl, wait), s_never));
+    private static Task<LockGrant> GrantedAsync(
+        Coordination instance,
+        string key,
+        TimeSpan? ttl = null,
+        TimeSpan wait = default,
+        string name = "l"
+    ) =>
+        Instances.GrantedAsync(
+            instance.Locks.AcquireAsync(name, Options(IdempotentRequestsTests.Request(key, scope: name), ttl, wait), s_never)
+        );
 
     private Task<LeaseRecord> RecordAsync() => _instances.Observer.RecordAsync("l");
 }

@@ -48,28 +48,29 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
-    public Task The_lease_on_all_locks_lasts_from_each_repetition_on() => Scenario.PlayAsync(async site =>
-    {
-        Coordination one = site.Start();
-        Coordination two = site.Start();
-        var ttl = TimeSpan.FromSeconds(2);
-        LockGrant held = await Instances.GrantedAsync(one.Locks.AcquireAsync("b", new AcquireOptions { Owner = "other" }, default));
-        Task<LockGrant> waiting = GrantedAsync(one, "k", ttl, TimeSpan.FromSeconds(30));
-        await site.PassAsync(TimeSpan.FromMilliseconds(300));
-        await one.Locks.ReleaseAsync("b", held.LeaseId);
-        LockGrant first = await waiting;
-
-        for (int i = 0; i < 5; i++)
+    public Task The_lease_on_all_locks_lasts_from_each_repetition_on() =>
+        Scenario.PlayAsync(async site =>
         {
-            await site.PassAsync(ttl * 0.95);
-            LockGrant again = await GrantedAsync(two, "k", ttl, TimeSpan.FromSeconds(30));
-            Assert.Equal((first.LeaseId, ttl), (again.LeaseId, again.Ttl));
-        }
+            Coordination one = site.Start();
+            Coordination two = site.Start();
+            var ttl = TimeSpan.FromSeconds(2);
+            LockGrant held = await Instances.GrantedAsync(one.Locks.AcquireAsync("b", new AcquireOptions { Owner = "other" }, default));
+            Task<LockGrant> waiting = GrantedAsync(one, "k", ttl, TimeSpan.FromSeconds(30));
+            await site.PassAsync(TimeSpan.FromMilliseconds(300));
+            await one.Locks.ReleaseAsync("b", held.LeaseId);
+            LockGrant first = await waiting;
 
-        Assert.Equal(ttl, (await site.Observer.RecordAsync("a")).Lease);
-        Assert.Single(await site.Observer.ContendersAsync("a"));
-        Assert.Single(await site.Observer.ContendersAsync("b"));
-    });
+            for (int i = 0; i < 5; i++)
+            {
+                await site.PassAsync(ttl * 0.95);
+                LockGrant again = await GrantedAsync(two, "k", ttl, TimeSpan.FromSeconds(30));
+                Assert.Equal((first.LeaseId, ttl), (again.LeaseId, again.Ttl));
+            }
+
+            Assert.Equal(ttl, (await site.Observer.RecordAsync("a")).Lease);
+            Assert.Single(await site.Observer.ContendersAsync("a"));
+            Assert.Single(await site.Observer.ContendersAsync("b"));
+        });
 
     [Fact]
     public async Task A_lease_that_has_ended_is_not_granted_again_and_a_refusal_is_not_kept()
@@ -77,7 +78,8 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Coordination instance = _instances.Start();
         LockGrant first = await GrantedAsync(instance, "k");
         Assert.IsType<AcquireResult.Held>(
-            await instance.MultiLocks.AcquireAsync(s_locks, Options(IdempotentRequestsTests.Request("other")), default));
+            await instance.MultiLocks.AcquireAsync(s_locks, Options(IdempotentRequestsTests.Request("other")), default)
+        );
         await instance.MultiLocks.ReleaseAsync(first.LeaseId, null);
 
         AcquireEnded(await instance.MultiLocks.AcquireAsync(s_locks, Options(IdempotentRequestsTests.Request("k")), default));
@@ -108,7 +110,9 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
         Assert.Equal([true, true, false], released);
         Assert.Null(await two.RenewAsync(grant.LeaseId, null, IdempotentRequestsTests.Request("r"), default));
-        await Assert.ThrowsAsync<IdempotencyMismatchException>(() => two.ReleaseAsync(grant.LeaseId, IdempotentRequestsTests.Request("x", "another")));
+        await Assert.ThrowsAsync<IdempotencyMismatchException>(() =>
+            two.ReleaseAsync(grant.LeaseId, IdempotentRequestsTests.Request("x", "another"))
+        );
     }
 
     [Theory]
@@ -126,7 +130,10 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Coordination one = _instances.Start(proxy.ConnectString);
         Coordination two = _instances.Start();
         LockGrant? grant = verb is "take" or "wait" ? null : await GrantedAsync(one, "before");
-        LockGrant? held = verb == "wait" ? await Instances.GrantedAsync(two.Locks.AcquireAsync("b", new AcquireOptions { Owner = "other" }, default)) : null;
+        LockGrant? held =
+            verb == "wait"
+                ? await Instances.GrantedAsync(two.Locks.AcquireAsync("b", new AcquireOptions { Owner = "other" }, default))
+                : null;
         Task<string>? waiting = verb == "wait" ? CallAsync(one) : null;
         if (held is not null)
         {
@@ -147,12 +154,15 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Assert.Equal(verb == "release" ? 0 : 1, (await _instances.ContendersAsync("a")).Count);
         Assert.Equal(verb == "release" ? 0 : 1, (await _instances.ContendersAsync("b")).Count);
 
-        async Task<string> CallAsync(Coordination instance) => verb switch
-        {
-            "take" or "wait" => (await GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(30))).LeaseId,
-            "renew" => (await instance.MultiLocks.RenewAsync(grant!.LeaseId, null, IdempotentRequestsTests.Request("k"), default))!.LeaseId,
-            _ => (await instance.MultiLocks.ReleaseAsync(grant!.LeaseId, IdempotentRequestsTests.Request("k"))).ToString(),
-        };
+        async Task<string> CallAsync(Coordination instance) =>
+            verb switch
+            {
+                "take" or "wait" => (await GrantedAsync(instance, "k", wait: TimeSpan.FromSeconds(30))).LeaseId,
+                "renew" => (
+                    await instance.MultiLocks.RenewAsync(grant!.LeaseId, null, IdempotentRequestsTests.Request("k"), default)
+                )!.LeaseId,
+                _ => (await instance.MultiLocks.ReleaseAsync(grant!.LeaseId, IdempotentRequestsTests.Request("k"))).ToString(),
+            };
     }
 
     [Fact]
@@ -183,6 +193,15 @@ public sealed class MultiLockKeyTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     private static AcquireOptions Options(KeyedRequest? key) => new() { Owner = "test", Key = key };
 
     private static Task<LockGrant> GrantedAsync(Coordination instance, string key, TimeSpan? ttl = null, TimeSpan wait = default) =>
-        MultiLockTests.GrantedAsync(instance.MultiLocks.AcquireAsync(
-            s_locks, Options(IdempotentRequestsTests.Request(key)) with { Ttl = ttl ?? TimeSpan.FromSeconds(30), Wait = wait }, default));
+        MultiLockTests.GrantedAsync(
+            instance.MultiLocks.AcquireAsync(
+                s_locks,
+                Options(IdempotentRequestsTests.Request(key)) with
+                {
+                    Ttl = ttl ?? TimeSpan.FromSeconds(30),
+                    Wait = wait,
+                },
+                default
+            )
+        );
 }

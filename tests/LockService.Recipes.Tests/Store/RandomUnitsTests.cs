@@ -118,8 +118,15 @@ public sealed class RandomUnitsTests(ZooKeeperFixture zookeeper, ITestOutputHelp
             bool exists = nodes.TryGetValue(name, out (string Data, int Version) node);
             // Mostly the right one, so that enough units are committed.
             int version = random.Next(8) == 0 ? node.Version + 1 : node.Version;
-            ErrorCode condition = !exists ? ErrorCode.NoNode : version != node.Version ? ErrorCode.BadVersion : ErrorCode.Ok;
-            switch (exists ? random.Next(1, 8) : random.Next(4) == 0 ? 1 : 0)
+            ErrorCode condition =
+                !exists ? ErrorCode.NoNode
+                : version != node.Version ? ErrorCode.BadVersion
+                : ErrorCode.Ok;
+            switch (
+                exists ? random.Next(1, 8)
+                : random.Next(4) == 0 ? 1
+                : 0
+            )
             {
                 case 0:
                     unit.Create(path, Encoding.UTF8.GetBytes(data), CreateMode.Persistent);

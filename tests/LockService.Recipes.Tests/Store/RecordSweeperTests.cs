@@ -86,45 +86,58 @@ public sealed class RecordSweeperTests(ZooKeeperFixture zookeeper) : IClassFixtu
         await instance.Direct.SetDataAsync("/lockservice/commit/active-0.0", default, -1);
         await PassAsync(sweeper, s_retention / 8);
 
-        Assert.Equal(["active-0.0", "alive-0.0"], (await MarkersAsync(instance)).Where(name => !name.StartsWith(instance.Id, StringComparison.Ordinal)).Order());
+        Assert.Equal(
+            ["active-0.0", "alive-0.0"],
+            (await MarkersAsync(instance)).Where(name => !name.StartsWith(instance.Id, StringComparison.Ordinal)).Order()
+        );
     }
 
     [Fact]
-    public Task An_elected_instance_sweeps_by_itself() => Scenario.PlayAsync(async site =>
-    {
-        Coordination instance = site.Start();
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request("k") }, s_never);
-        await site.PassAsync(s_retention - s_moment);
-        Assert.Equal(1, await CountAsync(site.Observer));
+    public Task An_elected_instance_sweeps_by_itself() =>
+        Scenario.PlayAsync(async site =>
+        {
+            Coordination instance = site.Start();
+            await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request("k") }, s_never);
+            await site.PassAsync(s_retention - s_moment);
+            Assert.Equal(1, await CountAsync(site.Observer));
 
-        await site.PassAsync(s_retention);
-        Assert.Equal(0, await CountAsync(site.Observer));
+            await site.PassAsync(s_retention);
+            Assert.Equal(0, await CountAsync(site.Observer));
 
-        await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request("k") }, s_never);
-        Assert.Equal(2, (await instance.Counters.GetAsync("c", s_never))!.Value);
-    });
+            await instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request("k") }, s_never);
+            Assert.Equal(2, (await instance.Counters.GetAsync("c", s_never))!.Value);
+        });
 
     /// <summary>E6. 600,000 with LOCKSERVICE_LONG=1: ten minutes of a thousand requests a second.</summary>
     [Fact]
-    public Task E6_many_records_make_no_large_listing_and_are_all_removed_in_time() => Scenario.PlayAsync(async site =>
-    {
-        int count = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 600_000 : 20_000;
-        Coordination instance = site.Start(o => o with { StoreDeadline = TimeSpan.FromMinutes(1) });
-        foreach (int[] keys in Enumerable.Range(0, count).Chunk(4_000))
+    public Task E6_many_records_make_no_large_listing_and_are_all_removed_in_time() =>
+        Scenario.PlayAsync(async site =>
         {
-            await Task.WhenAll(keys.Select(key => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = IdempotentRequestsTests.Request($"{key}") }, s_never)));
-        }
+            int count = Environment.GetEnvironmentVariable("LOCKSERVICE_LONG") == "1" ? 600_000 : 20_000;
+            Coordination instance = site.Start(o => o with { StoreDeadline = TimeSpan.FromMinutes(1) });
+            foreach (int[] keys in Enumerable.Range(0, count).Chunk(4_000))
+            {
+                await Task.WhenAll(
+                    keys.Select(key =>
+                        instance.Counters.IncrementAsync(
+                            "c",
+                            new IncrementOptions { Key = IdempotentRequestsTests.Request($"{key}") },
+                            s_never
+                        )
+                    )
+                );
+            }
 
-        Assert.Equal(count, await CountAsync(site.Observer));
-        Assert.InRange((await ListAsync(site.Observer)).Max(shard => shard.Count), 1, 300);
+            Assert.Equal(count, await CountAsync(site.Observer));
+            Assert.InRange((await ListAsync(site.Observer)).Max(shard => shard.Count), 1, 300);
 
-        await site.PassAsync(2 * s_retention);
+            await site.PassAsync(2 * s_retention);
 
-        Assert.Equal(0, await CountAsync(site.Observer));
-    });
+            Assert.Equal(0, await CountAsync(site.Observer));
+        });
 
-    private RecordSweeper NewSweeper(TestInstance instance) => new(
-        instance.Services with { Options = instance.Options with { IdempotencyRetention = s_retention }, Clock = _clock });
+    private RecordSweeper NewSweeper(TestInstance instance) =>
+        new(instance.Services with { Options = instance.Options with { IdempotencyRetention = s_retention }, Clock = _clock });
 
     /// <summary>Lets time pass as it does for a sweeper at work: in small steps.</summary>
     private async Task PassAsync(RecordSweeper sweeper, TimeSpan time)

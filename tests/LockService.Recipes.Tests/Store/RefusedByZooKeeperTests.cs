@@ -63,7 +63,10 @@ public sealed class RefusedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClass
         await IsUnavailableAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never));
 
         await AllowAsync(holder, Permissions.All);
-        Assert.Equal(grant.LeaseId, (await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never))).LeaseId);
+        Assert.Equal(
+            grant.LeaseId,
+            (await Instances.GrantedAsync(locks.AcquireAsync("report", s_try with { Key = Key("k") }, s_never))).LeaseId
+        );
     }
 
     [Fact]
@@ -103,16 +106,18 @@ public sealed class RefusedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClass
         }
 
         await AllowAsync(shard, Permissions.Read);
-        await IsUnavailableAsync(verb switch
-        {
-            "acquire" => instance.Locks.AcquireAsync("free", s_try with { Key = key }, s_never),
-            "wait" => instance.Locks.AcquireAsync("report", s_wait with { Key = key }, s_never),
-            "renew" => instance.Locks.RenewAsync("report", grant.LeaseId, null, key, s_never),
-            "release" => instance.Locks.ReleaseAsync("report", grant.LeaseId, key),
-            "increment" => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, s_never),
-            "set" => instance.Counters.SetAsync("c", 5, StateCondition.None, key, s_never),
-            _ => instance.Counters.RemoveAsync("c", StateCondition.None, key, s_never),
-        });
+        await IsUnavailableAsync(
+            verb switch
+            {
+                "acquire" => instance.Locks.AcquireAsync("free", s_try with { Key = key }, s_never),
+                "wait" => instance.Locks.AcquireAsync("report", s_wait with { Key = key }, s_never),
+                "renew" => instance.Locks.RenewAsync("report", grant.LeaseId, null, key, s_never),
+                "release" => instance.Locks.ReleaseAsync("report", grant.LeaseId, key),
+                "increment" => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, s_never),
+                "set" => instance.Counters.SetAsync("c", 5, StateCondition.None, key, s_never),
+                _ => instance.Counters.RemoveAsync("c", StateCondition.None, key, s_never),
+            }
+        );
 
         Assert.Equal(1, (await instance.Counters.GetAsync("c", s_never))!.Value);
         await _instances.QueueIsAsync("report", 1);
@@ -138,8 +143,9 @@ public sealed class RefusedByZooKeeperTests(ZooKeeperFixture zooKeeper) : IClass
 
     private static async Task IsUnavailableAsync(Task call)
     {
-        StoreUnavailableException told =
-            await Assert.ThrowsAsync<StoreUnavailableException>(() => Eventually.CompletesAsync("the call is answered", call, TimeSpan.FromSeconds(10)));
+        StoreUnavailableException told = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Eventually.CompletesAsync("the call is answered", call, TimeSpan.FromSeconds(10))
+        );
         Assert.Contains("NoAuth", told.Message, StringComparison.Ordinal);
     }
 

@@ -26,7 +26,9 @@ public sealed class SessionKeeperTests(ZooKeeperFixture zookeeper) : IClassFixtu
         // The session moves within milliseconds of noticing; all that can be counted came before.
         used.Stall();
 
-        await Eventually.TrueAsync("the session has moved", () => other.Connects.Count > 0 && client.Status.State == SessionState.Connected);
+        await Eventually.TrueAsync("the session has moved", () =>
+            other.Connects.Count > 0 && client.Status.State == SessionState.Connected
+        );
         await Eventually.TrueAsync("the outage is counted", () => sessions.OutageEndedAt > before);
     }
 }

@@ -14,7 +14,9 @@ public sealed class SharedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixture
     public async Task InitializeAsync()
     {
         _proxy = new ZooKeeperProxy(zooKeeper.Server.Port);
-        _client = new ZooKeeperClient(new ZooKeeperOptions { Servers = ConnectString.Parse(_proxy.ConnectString + await zooKeeper.NewRootAsync()) });
+        _client = new ZooKeeperClient(
+            new ZooKeeperOptions { Servers = ConnectString.Parse(_proxy.ConnectString + await zooKeeper.NewRootAsync()) }
+        );
         await _client.CreateAsync("/a");
         await _client.CreateAsync("/a/one", "1"u8.ToArray());
     }
@@ -30,7 +32,10 @@ public sealed class SharedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixture
     {
         _proxy.Stall(ProxyDirections.ToClient);
         Task<DirectoryListing?> first = _reads.ListAsync(_client, "/a", latest: false, default);
-        Task<DirectoryListing?>[] others = [.. Enumerable.Range(0, 50).Select(i => _reads.ListAsync(_client, i % 2 == 0 ? "/a" : "/none", latest: true, default))];
+        Task<DirectoryListing?>[] others =
+        [
+            .. Enumerable.Range(0, 50).Select(i => _reads.ListAsync(_client, i % 2 == 0 ? "/a" : "/none", latest: true, default)),
+        ];
         Task<NodeData?[]> data = _reads.GetDataAsync(_client, ["/a/one", "/a/none"], latest: false, default);
         _proxy.Resume();
 

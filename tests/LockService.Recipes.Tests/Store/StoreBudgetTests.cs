@@ -41,7 +41,14 @@ public sealed class StoreBudgetTests : IAsyncLifetime
         await RefusedAsync(() => instance.Queues.EnqueueAsync("old", s_message, null, default));
         Assert.NotNull(await instance.Locks.RenewAsync("held", lease.LeaseId, null, Key("renew"), default));
         Assert.Equal(2, (await instance.Counters.IncrementAsync("old", new IncrementOptions(), default)).Value);
-        IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("old", 3, TimeSpan.Zero, TimeSpan.FromMinutes(1), null, default);
+        IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync(
+            "old",
+            3,
+            TimeSpan.Zero,
+            TimeSpan.FromMinutes(1),
+            null,
+            default
+        );
         Assert.Equal(3, messages.Count);
         Assert.Empty(await instance.Queues.ExtendAsync("old", [messages[0].LeaseId], TimeSpan.FromMinutes(2), null, default));
         Assert.Empty(await instance.Queues.NackAsync("old", [messages[0].LeaseId], TimeSpan.Zero, null, default, "It takes room."));
@@ -65,7 +72,9 @@ public sealed class StoreBudgetTests : IAsyncLifetime
 
         for (int i = 0; i < 10; i++)
         {
-            LockGrant lease = await Instances.GrantedAsync(instance.Locks.AcquireAsync($"new{i}", s_try with { Key = Key($"acquire{i}") }, default));
+            LockGrant lease = await Instances.GrantedAsync(
+                instance.Locks.AcquireAsync($"new{i}", s_try with { Key = Key($"acquire{i}") }, default)
+            );
             Assert.NotNull(await instance.Locks.RenewAsync($"new{i}", lease.LeaseId, null, Key($"renew{i}"), default));
             Assert.True(await instance.Locks.ReleaseAsync($"new{i}", lease.LeaseId, Key($"release{i}")));
         }
@@ -87,7 +96,9 @@ public sealed class StoreBudgetTests : IAsyncLifetime
             renewals++;
         }
 
-        Exception? renewing = await Record.ExceptionAsync(() => instance.Leases.RenewAsync([lease.LeaseId], TimeSpan.FromHours(1), Key("renew"), default));
+        Exception? renewing = await Record.ExceptionAsync(() =>
+            instance.Leases.RenewAsync([lease.LeaseId], TimeSpan.FromHours(1), Key("renew"), default)
+        );
         LockGrant? renewed = await instance.Locks.RenewAsync("held", lease.LeaseId, null, null, default);
 
         Assert.Equal(TimeSpan.FromHours(1), renewed!.Ttl);
@@ -103,7 +114,9 @@ public sealed class StoreBudgetTests : IAsyncLifetime
 
         await instance.Queues.RemoveAsync("full", StateCondition.None, null, default);
 
-        await Eventually.TrueAsync("there is room", async () => await TryAsync(() => instance.Queues.EnqueueAsync("new", s_message, null, default)) is null);
+        await Eventually.TrueAsync("there is room", async () =>
+            await TryAsync(() => instance.Queues.EnqueueAsync("new", s_message, null, default)) is null
+        );
     }
 
     [Fact]
@@ -138,12 +151,18 @@ public sealed class StoreBudgetTests : IAsyncLifetime
     public async Task Limits_that_are_full_again_make_room_for_those_of_other_clients()
     {
         Coordination instance = Start();
-        var quick = new TakeOptions { Limit = 10, Burst = 10, Window = TimeSpan.FromMilliseconds(100) };
+        var quick = new TakeOptions
+        {
+            Limit = 10,
+            Burst = 10,
+            Window = TimeSpan.FromMilliseconds(100),
+        };
 
         for (int client = 0; client < 500; client++)
         {
-            await Eventually.TrueAsync(
-                $"client {client} is served", async () => await TryAsync(() => instance.RateLimits.TakeAsync($"client{client}", quick, null, default)) is null);
+            await Eventually.TrueAsync($"client {client} is served", async () =>
+                await TryAsync(() => instance.RateLimits.TakeAsync($"client{client}", quick, null, default)) is null
+            );
         }
     }
 

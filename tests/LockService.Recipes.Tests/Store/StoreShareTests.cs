@@ -51,7 +51,11 @@ public sealed class StoreShareTests : IAsyncLifetime
     public async Task Whoever_has_his_share_can_use_and_end_what_he_has_and_gets_room_when_he_removes_it()
     {
         Coordination instance = Start();
-        LockGrant lease = await AsAsync("greedy", () => Instances.GrantedAsync(instance.Locks.AcquireAsync("held", new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromMinutes(5) }, default)));
+        LockGrant lease = await AsAsync("greedy", () =>
+            Instances.GrantedAsync(
+                instance.Locks.AcquireAsync("held", new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromMinutes(5) }, default)
+            )
+        );
         await AsAsync("greedy", () => instance.Counters.IncrementAsync("old", new IncrementOptions(), default));
         await FillAsync([instance], "messages");
 
@@ -60,7 +64,9 @@ public sealed class StoreShareTests : IAsyncLifetime
         Assert.True(await AsAsync("greedy", () => instance.Locks.ReleaseAsync("held", lease.LeaseId, Key("release"))));
         await AsAsync("greedy", () => instance.Queues.RemoveAsync("messages", StateCondition.None, null, default));
 
-        await Eventually.TrueAsync("there is room", async () => await TryAsync("greedy", () => StoreAsync(instance, "counters", 0)) is null);
+        await Eventually.TrueAsync("there is room", async () =>
+            await TryAsync("greedy", () => StoreAsync(instance, "counters", 0)) is null
+        );
     }
 
     [Fact]
@@ -73,7 +79,10 @@ public sealed class StoreShareTests : IAsyncLifetime
 
         await RefusedAsync("greedy", () => instance.Locks.AcquireAsync("another", options, default));
         Assert.True(await AsAsync("greedy", () => instance.Locks.ReleaseAsync("held", lease.LeaseId, Key("release"))));
-        Assert.Equal(RemoveResult.Removed, await AsAsync("greedy", () => instance.Counters.RemoveAsync("old", StateCondition.None, Key("remove"), default)));
+        Assert.Equal(
+            RemoveResult.Removed,
+            await AsAsync("greedy", () => instance.Counters.RemoveAsync("old", StateCondition.None, Key("remove"), default))
+        );
         await AsAsync("modest", () => Instances.GrantedAsync(instance.Locks.AcquireAsync("held", options, default)));
     }
 
@@ -81,7 +90,12 @@ public sealed class StoreShareTests : IAsyncLifetime
     public async Task Whoever_holds_his_share_of_locks_gets_no_more_and_others_do()
     {
         Coordination instance = Start();
-        var options = new AcquireOptions { Owner = "me", Principal = "greedy", Ttl = TimeSpan.FromHours(1) };
+        var options = new AcquireOptions
+        {
+            Owner = "me",
+            Principal = "greedy",
+            Ttl = TimeSpan.FromHours(1),
+        };
         QuotaExceededException? refusal = null;
         int held = 0;
         for (; refusal is null; held++)
@@ -103,7 +117,10 @@ public sealed class StoreShareTests : IAsyncLifetime
 
     /// <summary>A directory for each record would take as much room as the record.</summary>
     private static KeyedRequest KeyInOneShard(int number) =>
-        Enumerable.Range(0, int.MaxValue).Select(i => Key($"{number} {i}")).First(key => key.Shard.StartsWith("00", StringComparison.Ordinal));
+        Enumerable
+            .Range(0, int.MaxValue)
+            .Select(i => Key($"{number} {i}"))
+            .First(key => key.Shard.StartsWith("00", StringComparison.Ordinal));
 
     /// <summary>Stores things of one kind until one is refused.</summary>
     private static async Task<QuotaExceededException> FillAsync(Coordination[] instances, string what)
@@ -125,7 +142,10 @@ public sealed class StoreShareTests : IAsyncLifetime
                 await instance.Counters.IncrementAsync($"c{number}", new IncrementOptions(), default);
                 break;
             case "transactions":
-                TransactionOperation[] two = [.. "ab".Select(c => new TransactionOperation.Increment($"{c}{number}", new IncrementOptions()))];
+                TransactionOperation[] two =
+                [
+                    .. "ab".Select(c => new TransactionOperation.Increment($"{c}{number}", new IncrementOptions())),
+                ];
                 await instance.Transactions.RunAsync([], two, [], null, default);
                 break;
             case "messages":
@@ -135,10 +155,16 @@ public sealed class StoreShareTests : IAsyncLifetime
                 await instance.Queues.SetAsync($"q{number}", new QueueSettings(), StateCondition.None, null, default);
                 break;
             case "configuration":
-                await instance.Configuration.PutAsync($"k{number}", new NewConfig(s_body, "application/json", "greedy", null), StateCondition.None, null);
+                await instance.Configuration.PutAsync(
+                    $"k{number}",
+                    new NewConfig(s_body, "application/json", "greedy", null),
+                    StateCondition.None,
+                    null
+                );
                 break;
             case "values":
-                var loader = (OnceResult.Loader)await instance.Once.GetAsync($"v{number}", new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromMinutes(1) }, default);
+                var loader = (OnceResult.Loader)
+                    await instance.Once.GetAsync($"v{number}", new AcquireOptions { Owner = "me", Ttl = TimeSpan.FromMinutes(1) }, default);
                 await instance.Once.PublishAsync($"v{number}", loader.Grant.LeaseId, s_body, TimeSpan.FromHours(1), null, default);
                 break;
             default:

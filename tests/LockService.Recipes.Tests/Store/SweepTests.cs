@@ -13,38 +13,39 @@ public sealed class SweepTests
     private static readonly AcquireOptions s_short = new() { Owner = "me", Ttl = TimeSpan.FromSeconds(2) };
 
     [Fact]
-    public Task Locks_that_cannot_be_listed_keep_nothing_else_from_being_swept() => Scenario.PlayAsync(async site =>
-    {
-        Coordination gone = site.Start();
-        foreach (string name in (string[])["closed-1", "open-1", "closed-2", "open-2"])
+    public Task Locks_that_cannot_be_listed_keep_nothing_else_from_being_swept() =>
+        Scenario.PlayAsync(async site =>
         {
-            await Instances.GrantedAsync(gone.Locks.AcquireAsync(name, s_short, default));
-        }
+            Coordination gone = site.Start();
+            foreach (string name in (string[])["closed-1", "open-1", "closed-2", "open-2"])
+            {
+                await Instances.GrantedAsync(gone.Locks.AcquireAsync(name, s_short, default));
+            }
 
-        await gone.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
-        Assert.Single(await gone.Queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromSeconds(2), default));
-        await AllowAsync(site, "closed-1", Permissions.None);
-        await AllowAsync(site, "closed-2", Permissions.None);
-        await gone.DisposeAsync();
+            await gone.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
+            Assert.Single(await gone.Queues.DequeueAsync("q", 1, TimeSpan.Zero, TimeSpan.FromSeconds(2), default));
+            await AllowAsync(site, "closed-1", Permissions.None);
+            await AllowAsync(site, "closed-2", Permissions.None);
+            await gone.DisposeAsync();
 
-        var log = new RecordingLogger<Coordination>();
-        await using var sweeping = new Coordination(site.Options(), site.Clock, new OneLog(log));
-        // The second sweep comes after the default interval.
-        await site.PassAsync(TimeSpan.FromMinutes(1.1));
+            var log = new RecordingLogger<Coordination>();
+            await using var sweeping = new Coordination(site.Options(), site.Clock, new OneLog(log));
+            // The second sweep comes after the default interval.
+            await site.PassAsync(TimeSpan.FromMinutes(1.1));
 
-        Assert.Empty(await site.Observer.ContendersAsync("open-1"));
-        Assert.Empty(await site.Observer.ContendersAsync("open-2"));
-        Assert.Equal(1, (await sweeping.Queues.GetAsync("q", default))!.Ready);
-        Assert.Equal(2, log.Lines.Count);
-        Assert.All(log.Lines, line => Assert.Contains("refused 2 times", line.Text, StringComparison.Ordinal));
-        Assert.All(log.Lines, line => Assert.Contains("the lock 'closed-", line.Text, StringComparison.Ordinal));
+            Assert.Empty(await site.Observer.ContendersAsync("open-1"));
+            Assert.Empty(await site.Observer.ContendersAsync("open-2"));
+            Assert.Equal(1, (await sweeping.Queues.GetAsync("q", default))!.Ready);
+            Assert.Equal(2, log.Lines.Count);
+            Assert.All(log.Lines, line => Assert.Contains("refused 2 times", line.Text, StringComparison.Ordinal));
+            Assert.All(log.Lines, line => Assert.Contains("the lock 'closed-", line.Text, StringComparison.Ordinal));
 
-        await AllowAsync(site, "closed-1", Permissions.All);
-        await AllowAsync(site, "closed-2", Permissions.All);
-        await site.PassAsync(TimeSpan.FromMinutes(1.1));
-        Assert.Empty(await site.Observer.ContendersAsync("closed-1"));
-        Assert.Empty(await site.Observer.ContendersAsync("closed-2"));
-    });
+            await AllowAsync(site, "closed-1", Permissions.All);
+            await AllowAsync(site, "closed-2", Permissions.All);
+            await site.PassAsync(TimeSpan.FromMinutes(1.1));
+            Assert.Empty(await site.Observer.ContendersAsync("closed-1"));
+            Assert.Empty(await site.Observer.ContendersAsync("closed-2"));
+        });
 
     private static async Task AllowAsync(VirtualSite site, string name, Permissions permissions) =>
         await site.Observer.SetAclAsync($"/lockservice/locks/{name}", [new Acl(permissions | Permissions.Admin, "world", "anyone")], -1);
@@ -55,12 +56,8 @@ public sealed class SweepTests
         public ILogger CreateLogger(string categoryName) =>
             categoryName == typeof(Sweeps).FullName ? log : Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
 
-        public void AddProvider(ILoggerProvider provider)
-        {
-        }
+        public void AddProvider(ILoggerProvider provider) { }
 
-        public void Dispose()
-        {
-        }
+        public void Dispose() { }
     }
 }

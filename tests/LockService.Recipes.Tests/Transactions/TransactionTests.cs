@@ -23,26 +23,39 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Coordination two = _instances.Start();
         await one.Queues.EnqueueAsync("jobs", QueueTests.Bodies(1, 2), null, default);
         LeasedMessage[] messages = [.. await one.Queues.DequeueAsync("jobs", 2, s_long, s_long, null, default)];
-        string lease = (await Instances.GrantedAsync(one.Locks.AcquireAsync("l", new AcquireOptions { Owner = "me", Ttl = s_long }, default))).LeaseId;
+        string lease = (
+            await Instances.GrantedAsync(one.Locks.AcquireAsync("l", new AcquireOptions { Owner = "me", Ttl = s_long }, default))
+        ).LeaseId;
 
         TransactionAnswer first = await RunAsync(two, [new TransactionCondition.Lease(lease)], Work(messages[0], lease));
-        TransactionAnswer second = await RunAsync(two, [new TransactionCondition.Lease(lease)], Work(messages[1], lease), [new TransactionOperation.SetCounter("late", 1)]);
+        TransactionAnswer second = await RunAsync(
+            two,
+            [new TransactionCondition.Lease(lease)],
+            Work(messages[1], lease),
+            [new TransactionOperation.SetCounter("late", 1)]
+        );
 
         Assert.True(Assert.IsType<TransactionAnswer.Done>(first).Succeeded);
         Assert.False(Assert.IsType<TransactionAnswer.Done>(second).Succeeded);
-        Assert.Equal((1, 1), ((await one.Counters.GetAsync("done", default))!.Value, (await one.Counters.GetAsync("late", default))!.Value));
-        Assert.Equal([messages[0].LeaseId], await one.Queues.AckAsync("jobs", [.. messages.Select(message => message.LeaseId)], null, default));
+        Assert.Equal(
+            (1, 1),
+            ((await one.Counters.GetAsync("done", default))!.Value, (await one.Counters.GetAsync("late", default))!.Value)
+        );
+        Assert.Equal(
+            [messages[0].LeaseId],
+            await one.Queues.AckAsync("jobs", [.. messages.Select(message => message.LeaseId)], null, default)
+        );
         Assert.Equal(1, (await one.Queues.GetAsync("results", default))!.Ready);
         Assert.Empty((await one.Locks.GetAsync("l", default)).Holders);
 
         static TransactionOperation[] Work(LeasedMessage message, string lease) =>
-        [
-            new TransactionOperation.Ack("jobs", [message.LeaseId]),
-            new TransactionOperation.Increment("done", new IncrementOptions()),
-            new TransactionOperation.Enqueue("results", [new NewMessage(QueueTests.Bodies(1)[0])]),
-            new TransactionOperation.PutConfig("last", Value("1")),
-            new TransactionOperation.Release(lease),
-        ];
+            [
+                new TransactionOperation.Ack("jobs", [message.LeaseId]),
+                new TransactionOperation.Increment("done", new IncrementOptions()),
+                new TransactionOperation.Enqueue("results", [new NewMessage(QueueTests.Bodies(1)[0])]),
+                new TransactionOperation.PutConfig("last", Value("1")),
+                new TransactionOperation.Release(lease),
+            ];
     }
 
     [Fact]
@@ -82,29 +95,38 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         }
 
         using var stop = new CancellationTokenSource();
-        Task reading = Task.WhenAll(all.Select(async instance =>
-        {
-            TransactionOperation[] reads = [.. s_accounts.Select(name => new TransactionOperation.Read(ReadKind.Counter, name))];
-            while (!stop.IsCancellationRequested)
+        Task reading = Task.WhenAll(
+            all.Select(async instance =>
             {
-                try
+                TransactionOperation[] reads = [.. s_accounts.Select(name => new TransactionOperation.Read(ReadKind.Counter, name))];
+                while (!stop.IsCancellationRequested)
                 {
-                    var seen = Assert.IsType<TransactionAnswer.Done>(await RunAsync(instance, [], reads));
-                    Assert.Equal(300, seen.Results.Sum(result => result.Value));
+                    try
+                    {
+                        var seen = Assert.IsType<TransactionAnswer.Done>(await RunAsync(instance, [], reads));
+                        Assert.Equal(300, seen.Results.Sum(result => result.Value));
+                    }
+                    catch (StoreUnavailableException)
+                    {
+                        // It kept changing: nothing was seen.
+                    }
                 }
-                catch (StoreUnavailableException)
-                {
-                    // It kept changing: nothing was seen.
-                }
-            }
-        }));
-        TransactionAnswer[] transfers = await Task.WhenAll(Enumerable.Range(0, 200).Select(i => RunAsync(
-            all[i % 2],
-            [new TransactionCondition.Counter($"{"abc"[i % 3]}", 1, long.MaxValue)],
-            [
-                new TransactionOperation.Increment($"{"abc"[i % 3]}", new IncrementOptions { By = -1, Min = 0 }),
-                new TransactionOperation.Increment($"{"abc"[(i + 1) % 3]}", new IncrementOptions { By = 1 }),
-            ])));
+            })
+        );
+        TransactionAnswer[] transfers = await Task.WhenAll(
+            Enumerable
+                .Range(0, 200)
+                .Select(i =>
+                    RunAsync(
+                        all[i % 2],
+                        [new TransactionCondition.Counter($"{"abc"[i % 3]}", 1, long.MaxValue)],
+                        [
+                            new TransactionOperation.Increment($"{"abc"[i % 3]}", new IncrementOptions { By = -1, Min = 0 }),
+                            new TransactionOperation.Increment($"{"abc"[(i + 1) % 3]}", new IncrementOptions { By = 1 }),
+                        ]
+                    )
+                )
+        );
         await stop.CancelAsync();
         await reading;
 
@@ -116,11 +138,31 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     {
         Coordination[] all = [_instances.Start(), _instances.Start()];
 
-        await Eventually.CompletesAsync("all are done", Task.WhenAll(Enumerable.Range(0, 600).Select(i => i % 6 == 0
-            ? RunAsync(all[i % 2], [], [new TransactionOperation.Increment("hot", new IncrementOptions()), new TransactionOperation.Increment("other", new IncrementOptions())])
-            : (Task)all[i % 2].Counters.IncrementAsync("hot", new IncrementOptions(), default))), TimeSpan.FromMinutes(3));
+        await Eventually.CompletesAsync(
+            "all are done",
+            Task.WhenAll(
+                Enumerable
+                    .Range(0, 600)
+                    .Select(i =>
+                        i % 6 == 0
+                            ? RunAsync(
+                                all[i % 2],
+                                [],
+                                [
+                                    new TransactionOperation.Increment("hot", new IncrementOptions()),
+                                    new TransactionOperation.Increment("other", new IncrementOptions()),
+                                ]
+                            )
+                            : (Task)all[i % 2].Counters.IncrementAsync("hot", new IncrementOptions(), default)
+                    )
+            ),
+            TimeSpan.FromMinutes(3)
+        );
 
-        Assert.Equal((600, 100), ((await all[0].Counters.GetAsync("hot", default))!.Value, (await all[1].Counters.GetAsync("other", default))!.Value));
+        Assert.Equal(
+            (600, 100),
+            ((await all[0].Counters.GetAsync("hot", default))!.Value, (await all[1].Counters.GetAsync("other", default))!.Value)
+        );
     }
 
     [Fact]
@@ -141,35 +183,47 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Assert.False(await HoldsAsync(new TransactionCondition.Counter("none", long.MinValue, long.MaxValue)));
 
         async Task<bool> HoldsAsync(TransactionCondition condition) =>
-            Assert.IsType<TransactionAnswer.Done>(await RunAsync(one, [condition], [new TransactionOperation.SetCounter("x", 1)])).Succeeded;
+            Assert
+                .IsType<TransactionAnswer.Done>(await RunAsync(one, [condition], [new TransactionOperation.SetCounter("x", 1)]))
+                .Succeeded;
     }
 
     [Fact]
     public async Task Keys_that_go_with_a_lease_can_be_used_in_the_transaction_that_ends_it()
     {
         Coordination one = _instances.Start();
-        string lease = (await Instances.GrantedAsync(one.Locks.AcquireAsync("l", new AcquireOptions { Owner = "me", Ttl = s_long }, default))).LeaseId;
+        string lease = (
+            await Instances.GrantedAsync(one.Locks.AcquireAsync("l", new AcquireOptions { Owner = "me", Ttl = s_long }, default))
+        ).LeaseId;
         foreach (string key in (string[])["alone", "kept", "read", "removed", "replaced"])
         {
             await one.Configuration.PutAsync(key, Value("0") with { LeaseId = lease }, StateCondition.None, null);
         }
 
-        var done = Assert.IsType<TransactionAnswer.Done>(await RunAsync(one, [new TransactionCondition.Lease(lease)],
-        [
-            new TransactionOperation.PutConfig("kept", Value("1")),
-            new TransactionOperation.PutConfig("bound", Value("1") with { LeaseId = lease }),
-            new TransactionOperation.DeleteConfig("removed"),
-            new TransactionOperation.Read(ReadKind.Config, "read"),
-            new TransactionOperation.Release(lease),
-            new TransactionOperation.Read(ReadKind.Config, "read"),
-            new TransactionOperation.PutConfig("replaced", Value("2")),
-        ]));
+        var done = Assert.IsType<TransactionAnswer.Done>(
+            await RunAsync(
+                one,
+                [new TransactionCondition.Lease(lease)],
+                [
+                    new TransactionOperation.PutConfig("kept", Value("1")),
+                    new TransactionOperation.PutConfig("bound", Value("1") with { LeaseId = lease }),
+                    new TransactionOperation.DeleteConfig("removed"),
+                    new TransactionOperation.Read(ReadKind.Config, "read"),
+                    new TransactionOperation.Release(lease),
+                    new TransactionOperation.Read(ReadKind.Config, "read"),
+                    new TransactionOperation.PutConfig("replaced", Value("2")),
+                ]
+            )
+        );
 
         Assert.Equal("0", Encoding.UTF8.GetString(done.Results[3].Body!.Value.Span));
         Assert.Null(done.Results[5].Config);
         Assert.Equal(1, done.Results[6].Config!.Version);
         Page<ConfigValue> left = await one.Configuration.ListAsync("", "", 100, withBodies: true, default);
-        Assert.Equal([("kept", "1"), ("replaced", "2")], left.Items.Select(item => (item.State.Key, Encoding.UTF8.GetString(item.Body!.Value.Span))));
+        Assert.Equal(
+            [("kept", "1"), ("replaced", "2")],
+            left.Items.Select(item => (item.State.Key, Encoding.UTF8.GetString(item.Body!.Value.Span)))
+        );
         Assert.Empty((await one.Locks.GetAsync("l", default)).Holders);
     }
 
@@ -179,8 +233,13 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Coordination one = _instances.Start();
         Leadership leader = await ElectionTests.ElectedAsync(one.Elections.CampaignAsync("e", ElectionTests.Candidate("a"), default));
 
-        var done = Assert.IsType<TransactionAnswer.Done>(await RunAsync(
-            one, [new TransactionCondition.Election("e", leader.Term)], [new TransactionOperation.SetCounter("x", 1), new TransactionOperation.Release(leader.LeaseId)]));
+        var done = Assert.IsType<TransactionAnswer.Done>(
+            await RunAsync(
+                one,
+                [new TransactionCondition.Election("e", leader.Term)],
+                [new TransactionOperation.SetCounter("x", 1), new TransactionOperation.Release(leader.LeaseId)]
+            )
+        );
 
         Assert.True(done.Succeeded);
         Assert.Null((await one.Elections.GetAsync("e", default))!.Leader);
@@ -206,18 +265,30 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     {
         Coordination[] all = [_instances.Start(), _instances.Start()];
         using var stop = new CancellationTokenSource();
-        Task[] writing = [.. Enumerable.Range(0, 20).Select(i => Task.Run(async () =>
-        {
-            while (!stop.IsCancellationRequested)
-            {
-                await all[i % 2].Counters.IncrementAsync("hot", new IncrementOptions(), default);
-            }
-        }))];
+        Task[] writing =
+        [
+            .. Enumerable
+                .Range(0, 20)
+                .Select(i =>
+                    Task.Run(async () =>
+                    {
+                        while (!stop.IsCancellationRequested)
+                        {
+                            await all[i % 2].Counters.IncrementAsync("hot", new IncrementOptions(), default);
+                        }
+                    })
+                ),
+        ];
 
         for (int i = 0; i < 50; i++)
         {
-            var done = Assert.IsType<TransactionAnswer.Done>(await RunAsync(
-                all[i % 2], [], [new TransactionOperation.Read(ReadKind.Counter, "hot"), new TransactionOperation.Read(ReadKind.Lock, "cold")]));
+            var done = Assert.IsType<TransactionAnswer.Done>(
+                await RunAsync(
+                    all[i % 2],
+                    [],
+                    [new TransactionOperation.Read(ReadKind.Counter, "hot"), new TransactionOperation.Read(ReadKind.Lock, "cold")]
+                )
+            );
             Assert.NotNull(done.Results[1].Lock);
         }
 
@@ -228,6 +299,9 @@ public sealed class TransactionTests(ZooKeeperFixture zooKeeper) : IClassFixture
     internal static NewConfig Value(string json) => new(Encoding.UTF8.GetBytes(json), "application/json", "me", null);
 
     internal static Task<TransactionAnswer> RunAsync(
-        Coordination instance, TransactionCondition[] conditions, TransactionOperation[] then, TransactionOperation[]? otherwise = null) =>
-        instance.Transactions.RunAsync(conditions, then, otherwise ?? [], null, default);
+        Coordination instance,
+        TransactionCondition[] conditions,
+        TransactionOperation[] then,
+        TransactionOperation[]? otherwise = null
+    ) => instance.Transactions.RunAsync(conditions, then, otherwise ?? [], null, default);
 }

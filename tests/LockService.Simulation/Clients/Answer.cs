@@ -19,12 +19,13 @@ internal readonly record struct Answer<T>(int Status, T? Value = default)
     internal const int InProgress = 425;
 
     /// <summary>What it tells.</summary>
-    internal CallOutcome Outcome => Status switch
-    {
-        Ok => CallOutcome.Done,
-        0 or Unknown or InternalError => CallOutcome.Unknown,
-        _ => CallOutcome.Refused,
-    };
+    internal CallOutcome Outcome =>
+        Status switch
+        {
+            Ok => CallOutcome.Done,
+            0 or Unknown or InternalError => CallOutcome.Unknown,
+            _ => CallOutcome.Refused,
+        };
 
     /// <summary>Whether a request under a key is to be sent again.</summary>
     internal bool NeedsRepetition => Status is 0 or Unknown or Unavailable or InProgress;

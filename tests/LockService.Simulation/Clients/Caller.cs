@@ -54,7 +54,12 @@ internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<
     /// <param name="repeats">Whether it is a repetition.</param>
     /// <param name="hangUp">The client's own cancellation.</param>
     internal async Task<Answer<T>> AskAsync<T>(
-        int number, Func<Coordination, CancellationToken, Task<Answer<T>>> call, TimeSpan wait = default, bool repeats = false, CancellationToken hangUp = default)
+        int number,
+        Func<Coordination, CancellationToken, Task<Answer<T>>> call,
+        TimeSpan wait = default,
+        bool repeats = false,
+        CancellationToken hangUp = default
+    )
     {
         Operations += repeats ? 0 : 1;
         long patience = agenda.Now + (wait + s_patience).Ticks;
@@ -76,7 +81,11 @@ internal sealed class Caller(Agenda agenda, Machine outside, Func<IReadOnlyList<
     internal void Report(string sentence) => _unexpected.Add(sentence);
 
     private async Task<Answer<T>> SendAsync<T>(
-        ServiceInstance instance, Func<Coordination, CancellationToken, Task<Answer<T>>> call, TimeSpan patience, CancellationToken hangUp)
+        ServiceInstance instance,
+        Func<Coordination, CancellationToken, Task<Answer<T>>> call,
+        TimeSpan patience,
+        CancellationToken hangUp
+    )
     {
         var answer = new TaskCompletionSource<Answer<T>>(TaskCreationOptions.RunContinuationsAsynchronously);
         var aborted = new CancellationTokenSource();

@@ -26,7 +26,14 @@ internal sealed class FaultPlan
     internal FaultPlan(Cluster cluster)
     {
         (_cluster, _random) = (cluster, cluster.Random);
-        int most = _random.Next(5) switch { 0 => 0, 1 => 2, 2 => 5, 3 => 15, _ => 40 };
+        int most = _random.Next(5) switch
+        {
+            0 => 0,
+            1 => 2,
+            2 => 5,
+            3 => 15,
+            _ => 40,
+        };
         _kinds = [.. Enum.GetValues<FaultKind>().Where(_ => _random.Next(3) == 0)];
         _chance = _kinds.Length == 0 ? 0 : most / Moments;
         // Clients who are kept from ending make more moments, and those more faults.

@@ -41,11 +41,15 @@ internal sealed class FaultTimes
     /// </summary>
     /// <param name="drift">By how much instances' clocks may be wrong; leases are recorded as so much shorter than they are.</param>
     /// <param name="distance">How long a message takes to ZooKeeper.</param>
-    internal Func<RunOutLease, OvershootLimit> Allow(double drift, TimeSpan distance) => lease =>
-    {
-        TimeSpan calm = s_calm + (4 * drift * lease.Ttl) + (2 * RoundTrips * distance);
-        TimeSpan[] ends = [.. _times.Where(time => time.From <= lease.Granted && time.To >= lease.End - lease.Ttl - calm).Select(time => time.To)];
-        TimeSpan onceMore = ends.Length == 0 ? TimeSpan.Zero : ends.Max() + (lease.Ttl * (1 + (4 * drift))) + calm - lease.End;
-        return new OvershootLimit(onceMore > calm ? onceMore : calm, AllowsForFaults: ends.Length > 0);
-    };
+    internal Func<RunOutLease, OvershootLimit> Allow(double drift, TimeSpan distance) =>
+        lease =>
+        {
+            TimeSpan calm = s_calm + (4 * drift * lease.Ttl) + (2 * RoundTrips * distance);
+            TimeSpan[] ends =
+            [
+                .. _times.Where(time => time.From <= lease.Granted && time.To >= lease.End - lease.Ttl - calm).Select(time => time.To),
+            ];
+            TimeSpan onceMore = ends.Length == 0 ? TimeSpan.Zero : ends.Max() + (lease.Ttl * (1 + (4 * drift))) + calm - lease.End;
+            return new OvershootLimit(onceMore > calm ? onceMore : calm, AllowsForFaults: ends.Length > 0);
+        };
 }

@@ -100,6 +100,7 @@ internal sealed class Agenda(Random random) : IThreadPoolWorkItem
     }
 
     /// <summary>Whether the next step can be taken: nothing is left to do, or that has to wait.</summary>
-    private bool IsReady() => ThreadPool.PendingWorkItemCount == 0
+    private bool IsReady() =>
+        ThreadPool.PendingWorkItemCount == 0
         || (Lag > 0 && _steps.TryPeek(out _, out (long Time, long Number) next) && next.Time - Now < s_lag && random.NextDouble() < Lag);
 }

@@ -22,7 +22,13 @@ internal sealed class LaggingFollower
     /// <param name="disk">What the leader's disk had when it started.</param>
     /// <param name="clock">The leader's.</param>
     /// <param name="lag">How long the next change takes to come here.</param>
-    internal LaggingFollower(Agenda agenda, NodeOptions options, SortedDictionary<long, byte[]> disk, TimeProvider clock, Func<TimeSpan> lag)
+    internal LaggingFollower(
+        Agenda agenda,
+        NodeOptions options,
+        SortedDictionary<long, byte[]> disk,
+        TimeProvider clock,
+        Func<TimeSpan> lag
+    )
     {
         (_agenda, _clock, _lag) = (agenda, new LeadersClock(clock), lag);
         _core = new NodeCore(options, _clock, new MemoryStore(disk), Outbox);

@@ -167,9 +167,18 @@ internal sealed class SimulatedServer
     }
 
     /// <summary>Whether both servers must carry it out: what ends a session or changes the tree, and what has to wait for such things.</summary>
-    private static bool IsOrdered(byte[] frame) => (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame.AsSpan(sizeof(int)))
-        is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.Delete or OpCode.SetData or OpCode.SetAcl
-        or OpCode.Multi or OpCode.CloseSession or OpCode.Sync;
+    private static bool IsOrdered(byte[] frame) =>
+        (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame.AsSpan(sizeof(int)))
+            is OpCode.Create
+                or OpCode.Create2
+                or OpCode.CreateContainer
+                or OpCode.CreateTtl
+                or OpCode.Delete
+                or OpCode.SetData
+                or OpCode.SetAcl
+                or OpCode.Multi
+                or OpCode.CloseSession
+                or OpCode.Sync;
 
     private static byte[] Header(OpCode op)
     {
@@ -204,7 +213,13 @@ internal sealed class SimulatedServer
     /// <summary>Requests of nobody's.</summary>
     private void Command(params byte[][] frames)
     {
-        var client = new ServedClient(_outbox, _follower?.Outbox, false, new Pipe(_agenda, () => TimeSpan.Zero, static _ => { }), static _ => { });
+        var client = new ServedClient(
+            _outbox,
+            _follower?.Outbox,
+            false,
+            new Pipe(_agenda, () => TimeSpan.Zero, static _ => { }),
+            static _ => { }
+        );
         Array.ForEach(frames, frame => Carry(client, frame));
     }
 
@@ -300,7 +315,9 @@ internal sealed class SimulatedServer
         new ConnectRequest(0, 1_000, 0, new byte[16]).WriteTo(writer);
         Command([
             writer.Written[sizeof(int)..].ToArray(),
-            .. tree.Ending.Where(node => node is { Kind: NodeKind.Container, Creations: > 0, ChildCount: 0 }).Select(node => Deletion(node.Path)),
+            .. tree
+                .Ending.Where(node => node is { Kind: NodeKind.Container, Creations: > 0, ChildCount: 0 })
+                .Select(node => Deletion(node.Path)),
             Header(OpCode.CloseSession),
         ]);
     }

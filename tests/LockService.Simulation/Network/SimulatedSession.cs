@@ -68,9 +68,7 @@ internal sealed class SimulatedSession : ClientSession
         }
     }
 
-    internal override void UpdateServers(IReadOnlyList<ServerName> servers)
-    {
-    }
+    internal override void UpdateServers(IReadOnlyList<ServerName> servers) { }
 
     internal override async ValueTask CloseAsync()
     {
@@ -95,7 +93,9 @@ internal sealed class SimulatedSession : ClientSession
         Connection = _connect(frame => Receive(attempt, frame));
         _askedAt = Options.Clock.GetTimestamp();
         _writer.Clear();
-        new ConnectRequest(_reader.LastZxid, (int)Options.SessionTimeout.TotalMilliseconds, Identity.Id, Identity.Password).WriteTo(_writer);
+        new ConnectRequest(_reader.LastZxid, (int)Options.SessionTimeout.TotalMilliseconds, Identity.Id, Identity.Password).WriteTo(
+            _writer
+        );
         Send();
         _machine.After(Timeout / Servers, () =>
         {

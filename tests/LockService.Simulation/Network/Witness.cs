@@ -133,9 +133,7 @@ internal sealed class Witness
             return written;
         }
 
-        internal override void Close()
-        {
-        }
+        internal override void Close() { }
 
         protected override void Send(ReadOnlySpan<byte> bytes)
         {
@@ -149,7 +147,7 @@ internal sealed class Witness
         private static List<Range> Frames(ReadOnlySpan<byte> bytes)
         {
             var frames = new List<Range>();
-            for (int at = 0; at < bytes.Length;)
+            for (int at = 0; at < bytes.Length; )
             {
                 int begin = at + sizeof(int);
                 at = begin + BinaryPrimitives.ReadInt32BigEndian(bytes[at..]);

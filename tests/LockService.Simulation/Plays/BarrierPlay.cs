@@ -22,7 +22,12 @@ internal sealed class BarrierPlay : IPlay
     {
         (_cluster, _random) = (cluster, cluster.Random);
         _history = new BarrierHistory(clock: cluster.Outside.Clock);
-        _barriers = [.. Enumerable.Range(0, _random.Next(1, 4)).Select(number => (string.Create(CultureInfo.InvariantCulture, $"barrier-{number}"), _random.Next(1, 6)))];
+        _barriers =
+        [
+            .. Enumerable
+                .Range(0, _random.Next(1, 4))
+                .Select(number => (string.Create(CultureInfo.InvariantCulture, $"barrier-{number}"), _random.Next(1, 6))),
+        ];
     }
 
     public Task RunAsync() => Task.WhenAll(Enumerable.Range(0, _random.Next(3, 14)).Select(_ => WorkAsync(_random.Next(5, 30))));
@@ -45,19 +50,23 @@ internal sealed class BarrierPlay : IPlay
                 await MeetAsync(name, _random.Next(20) == 0 ? parties + 1 : parties).ConfigureAwait(false);
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(_random.Next(_random.Next(5) == 0 ? 2_000 : 60)), _cluster.Outside.Clock).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(_random.Next(_random.Next(5) == 0 ? 2_000 : 60)), _cluster.Outside.Clock)
+                .ConfigureAwait(false);
         }
     }
 
     private async Task LookAsync(string name)
     {
-        Answer<BarrierState> answer = await _cluster.Caller.AskAsync(
-            _random.Next(_cluster.Instances.Length),
-            async (service, aborted) => new Answer<BarrierState>(
-                Answer<BarrierState>.Ok, await service.Barriers.GetAsync(name, aborted).ConfigureAwait(false))).ConfigureAwait(false);
+        Answer<BarrierState> answer = await _cluster
+            .Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
+                new Answer<BarrierState>(Answer<BarrierState>.Ok, await service.Barriers.GetAsync(name, aborted).ConfigureAwait(false))
+            )
+            .ConfigureAwait(false);
         if (answer.Value is { Parties: { } parties } state && state.Participants.Count >= parties)
         {
-            _cluster.Caller.Report($"All are there, and do not go on: {string.Join(',', state.Participants.Select(one => one.Participant))} at {name}.");
+            _cluster.Caller.Report(
+                $"All are there, and do not go on: {string.Join(',', state.Participants.Select(one => one.Participant))} at {name}."
+            );
         }
     }
 
@@ -67,13 +76,21 @@ internal sealed class BarrierPlay : IPlay
         bool insists = _random.Next(3) == 0;
         TimeSpan wait = TimeSpan.FromMilliseconds(_random.Next(8) == 0 ? 0 : _random.Next(50, 6_000));
         using var hangUp = new CancellationTokenSource();
-        using ITimer? timer = !insists && _random.Next(4) == 0
-            ? _cluster.Outside.Clock.CreateTimer(_ => hangUp.Cancel(), null, TimeSpan.FromMilliseconds(_random.Next(1, 3_000)), Timeout.InfiniteTimeSpan)
-            : null;
+        using ITimer? timer =
+            !insists && _random.Next(4) == 0
+                ? _cluster.Outside.Clock.CreateTimer(
+                    _ => hangUp.Cancel(),
+                    null,
+                    TimeSpan.FromMilliseconds(_random.Next(1, 3_000)),
+                    Timeout.InfiniteTimeSpan
+                )
+                : null;
         int instance = _random.Next(_cluster.Instances.Length);
         TimeSpan invoked = _history.Now;
         Answer<ArriveResult>[] answers = await Task.WhenAll(
-            Enumerable.Range(0, insists && _random.Next(4) == 0 ? 2 : 1).Select(copy => SettleAsync(instance + copy, copy))).ConfigureAwait(false);
+                Enumerable.Range(0, insists && _random.Next(4) == 0 ? 2 : 1).Select(copy => SettleAsync(instance + copy, copy))
+            )
+            .ConfigureAwait(false);
 
         ArriveResult.Through[] through = [.. answers.Select(answer => answer.Value).OfType<ArriveResult.Through>()];
         var arrival = new Arrival
@@ -83,10 +100,17 @@ internal sealed class BarrierPlay : IPlay
             Parties = parties,
             Invoked = invoked,
             Completed = _history.Now,
-            Outcome = through.Length > 0 ? CallOutcome.Done
+            Outcome =
+                through.Length > 0 ? CallOutcome.Done
                 : answers.All(answer => answer.Outcome == CallOutcome.Refused) ? CallOutcome.Refused
                 : CallOutcome.Unknown,
-            Passages = [.. through.Select(one => new Passage(one.Generation.Generation, [.. one.Generation.Participants.Select(other => other.Participant)]))],
+            Passages =
+            [
+                .. through.Select(one => new Passage(
+                    one.Generation.Generation,
+                    [.. one.Generation.Participants.Select(other => other.Participant)]
+                )),
+            ],
             Arrived = answers.Select(answer => answer.Value).OfType<ArriveResult.Incomplete>().FirstOrDefault()?.Arrived,
         };
         _history.Add(arrival);
@@ -113,16 +137,27 @@ internal sealed class BarrierPlay : IPlay
             return answer;
         }
 
-        Task<Answer<ArriveResult>> AskAsync(int place, bool repeats) => _cluster.Caller.AskAsync(
-            place,
-            async (service, aborted) =>
-            {
-                var options = new ArriveOptions { Participant = participant, Parties = parties, Wait = wait, Key = insists ? Caller.Key("arrive", participant) : null };
-                ArriveResult result = await service.Barriers.ArriveAsync(name, options, aborted).ConfigureAwait(false);
-                return new Answer<ArriveResult>(result is ArriveResult.Through ? Answer<ArriveResult>.Ok : Answer<ArriveResult>.Held, result);
-            },
-            wait,
-            repeats,
-            hangUp.Token);
+        Task<Answer<ArriveResult>> AskAsync(int place, bool repeats) =>
+            _cluster.Caller.AskAsync(
+                place,
+                async (service, aborted) =>
+                {
+                    var options = new ArriveOptions
+                    {
+                        Participant = participant,
+                        Parties = parties,
+                        Wait = wait,
+                        Key = insists ? Caller.Key("arrive", participant) : null,
+                    };
+                    ArriveResult result = await service.Barriers.ArriveAsync(name, options, aborted).ConfigureAwait(false);
+                    return new Answer<ArriveResult>(
+                        result is ArriveResult.Through ? Answer<ArriveResult>.Ok : Answer<ArriveResult>.Held,
+                        result
+                    );
+                },
+                wait,
+                repeats,
+                hangUp.Token
+            );
     }
 }

@@ -19,7 +19,11 @@ internal sealed class CommandClient(Cluster cluster, string scope)
     /// <param name="hangUp">The client's own cancellation.</param>
     /// <returns>Nothing is known if it was refused only after an attempt without an answer: a copy may still be on its way.</returns>
     internal async Task<Answer<T>> AskAsync<T>(
-        bool isKeyed, Func<Coordination, KeyedRequest?, CancellationToken, Task<Answer<T>>> call, TimeSpan wait = default, CancellationToken hangUp = default)
+        bool isKeyed,
+        Func<Coordination, KeyedRequest?, CancellationToken, Task<Answer<T>>> call,
+        TimeSpan wait = default,
+        CancellationToken hangUp = default
+    )
     {
         string? key = isKeyed ? string.Create(CultureInfo.InvariantCulture, $"{scope}-{++_keys}") : null;
         int instance = _random.Next(cluster.Instances.Length);
@@ -35,8 +39,14 @@ internal sealed class CommandClient(Cluster cluster, string scope)
 
         return wasOpen && answer.Status != Answer<T>.Ok ? default : answer;
 
-        Task<Answer<T>> SendAsync(bool repeats) => cluster.Caller.AskAsync(
-            instance++, (service, aborted) => call(service, key is null ? null : Caller.Key(scope, key), aborted), wait, repeats, hangUp);
+        Task<Answer<T>> SendAsync(bool repeats) =>
+            cluster.Caller.AskAsync(
+                instance++,
+                (service, aborted) => call(service, key is null ? null : Caller.Key(scope, key), aborted),
+                wait,
+                repeats,
+                hangUp
+            );
     }
 
     /// <summary>Asks again and again until there is an answer; only when nothing breaks any more.</summary>
@@ -44,9 +54,10 @@ internal sealed class CommandClient(Cluster cluster, string scope)
     {
         while (true)
         {
-            Answer<T> answer = await AskAsync(
-                isKeyed: false,
-                async (service, _, aborted) => new Answer<T>(Answer<T>.Ok, await call(service, aborted).ConfigureAwait(false))).ConfigureAwait(false);
+            Answer<T> answer = await AskAsync(isKeyed: false, async (service, _, aborted) =>
+                    new Answer<T>(Answer<T>.Ok, await call(service, aborted).ConfigureAwait(false))
+                )
+                .ConfigureAwait(false);
             if (answer.Status == Answer<T>.Ok)
             {
                 return answer.Value!;
@@ -58,7 +69,9 @@ internal sealed class CommandClient(Cluster cluster, string scope)
 
     /// <summary>Hangs up some requests after a while.</summary>
     internal CancellationTokenSource Patience(int hungUpOneIn, int mostMs) =>
-        _random.Next(hungUpOneIn) == 0 ? new CancellationTokenSource(Between(0, mostMs), cluster.Outside.Clock) : new CancellationTokenSource();
+        _random.Next(hungUpOneIn) == 0
+            ? new CancellationTokenSource(Between(0, mostMs), cluster.Outside.Clock)
+            : new CancellationTokenSource();
 
     internal TimeSpan Between(int leastMs, int mostMs) => TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs));
 

@@ -48,8 +48,13 @@ internal sealed class ConfigPlay : IPlay
     {
         foreach (string key in _keys)
         {
-            _last[key] = await _client.KnowAsync(async (service, aborted) =>
-                (await service.Configuration.GetAsync(key, null, null, TimeSpan.Zero, aborted).ConfigureAwait(false))?.State.Tag ?? 0).ConfigureAwait(false);
+            _last[key] = await _client
+                .KnowAsync(
+                    async (service, aborted) =>
+                        (await service.Configuration.GetAsync(key, null, null, TimeSpan.Zero, aborted).ConfigureAwait(false))?.State.Tag
+                        ?? 0
+                )
+                .ConfigureAwait(false);
         }
 
         await Task.WhenAll(_watchers.Select(watcher => watcher.CatchUpAsync(_last))).ConfigureAwait(false);
@@ -73,9 +78,10 @@ internal sealed class ConfigPlay : IPlay
                 7 when before is { Version: > 1 } => ConfigCall.RollBack,
                 _ => ConfigCall.Read,
             };
-            ConfigOperation? told = call == ConfigCall.Read
-                ? await ReadAsync(key, before).ConfigureAwait(false)
-                : await ChangeAsync(key, call, before).ConfigureAwait(false);
+            ConfigOperation? told =
+                call == ConfigCall.Read
+                    ? await ReadAsync(key, before).ConfigureAwait(false)
+                    : await ChangeAsync(key, call, before).ConfigureAwait(false);
             if (told is not null)
             {
                 known[key] = told;
@@ -91,28 +97,39 @@ internal sealed class ConfigPlay : IPlay
         bool polls = before is { Tag: > 0 } && _random.Next(3) == 0;
         TimeSpan wait = polls ? _client.Between(1, 1_000) : TimeSpan.Zero;
         TimeSpan invoked = _client.Now;
-        Answer<ConfigValue?> answer = await _client.AskAsync(
-            isKeyed: false,
-            async (service, _, aborted) => new Answer<ConfigValue?>(
-                Answer<bool>.Ok, await service.Configuration.GetAsync(key, null, polls ? [before!.Tag] : null, wait, aborted).ConfigureAwait(false)),
-            wait).ConfigureAwait(false);
+        Answer<ConfigValue?> answer = await _client
+            .AskAsync(
+                isKeyed: false,
+                async (service, _, aborted) =>
+                    new Answer<ConfigValue?>(
+                        Answer<bool>.Ok,
+                        await service.Configuration.GetAsync(key, null, polls ? [before!.Tag] : null, wait, aborted).ConfigureAwait(false)
+                    ),
+                wait
+            )
+            .ConfigureAwait(false);
         if (answer.Outcome != CallOutcome.Done)
         {
             return null;
         }
 
-        string body = answer.Value is not { } value ? "" : value.Body is { } bytes ? Encoding.ASCII.GetString(bytes.Span) : before!.Body;
-        return Add(new ConfigOperation
-        {
-            Key = key,
-            Call = ConfigCall.Read,
-            Invoked = invoked,
-            Completed = _client.Now,
-            Outcome = CallOutcome.Done,
-            Body = body,
-            Version = answer.Value?.State.Version ?? 0,
-            Tag = answer.Value?.State.Tag ?? 0,
-        });
+        string body =
+            answer.Value is not { } value ? ""
+            : value.Body is { } bytes ? Encoding.ASCII.GetString(bytes.Span)
+            : before!.Body;
+        return Add(
+            new ConfigOperation
+            {
+                Key = key,
+                Call = ConfigCall.Read,
+                Invoked = invoked,
+                Completed = _client.Now,
+                Outcome = CallOutcome.Done,
+                Body = body,
+                Version = answer.Value?.State.Version ?? 0,
+                Tag = answer.Value?.State.Tag ?? 0,
+            }
+        );
     }
 
     /// <returns>The key as it was left; null if that is not known, or not all of it.</returns>
@@ -121,9 +138,8 @@ internal sealed class ConfigPlay : IPlay
         string body = string.Create(CultureInfo.InvariantCulture, $"body {++_bodies}");
         long wanted = call == ConfigCall.RollBack ? _random.NextInt64(1, before!.Version) : before?.Version ?? 0;
         TimeSpan invoked = _client.Now;
-        Answer<ConfigState?> answer = await _client.AskAsync(
-            isKeyed: _random.Next(3) == 0,
-            async (service, request, aborted) =>
+        Answer<ConfigState?> answer = await _client
+            .AskAsync(isKeyed: _random.Next(3) == 0, async (service, request, aborted) =>
             {
                 if (call == ConfigCall.Remove)
                 {
@@ -137,30 +153,43 @@ internal sealed class ConfigPlay : IPlay
                     ConfigCall.Replace => new StateCondition(Versions: [before!.Tag]),
                     _ => StateCondition.None,
                 };
-                ConfigState? after = call == ConfigCall.RollBack
-                    ? (await service.Configuration.RollBackAsync(key, wanted, "", StateCondition.None, request).ConfigureAwait(false) as RollBackResult.Done)?.State
-                    : await service.Configuration.PutAsync(key, new NewConfig(Encoding.ASCII.GetBytes(body), "text/plain", "", null), condition, request)
-                        .ConfigureAwait(false);
+                ConfigState? after =
+                    call == ConfigCall.RollBack
+                        ? (
+                            await service.Configuration.RollBackAsync(key, wanted, "", StateCondition.None, request).ConfigureAwait(false)
+                            as RollBackResult.Done
+                        )?.State
+                        : await service
+                            .Configuration.PutAsync(
+                                key,
+                                new NewConfig(Encoding.ASCII.GetBytes(body), "text/plain", "", null),
+                                condition,
+                                request
+                            )
+                            .ConfigureAwait(false);
                 return new Answer<ConfigState?>(after is null ? Answer<bool>.Held : Answer<bool>.Ok, after);
-            }).ConfigureAwait(false);
+            })
+            .ConfigureAwait(false);
         if (answer.Outcome == CallOutcome.Refused && answer.Status != Answer<bool>.Held)
         {
             return null;
         }
 
-        ConfigOperation told = Add(new ConfigOperation
-        {
-            Key = key,
-            Call = call,
-            Invoked = invoked,
-            Completed = _client.Now,
-            Outcome = answer.Outcome,
-            Body = call is ConfigCall.Remove or ConfigCall.RollBack ? "" : body,
-            Version = answer.Value?.Version ?? 0,
-            Tag = answer.Value?.Tag ?? 0,
-            KnownVersion = call is ConfigCall.Replace or ConfigCall.RollBack ? wanted : 0,
-            KnownBody = call == ConfigCall.Replace ? before!.Body : "",
-        });
+        ConfigOperation told = Add(
+            new ConfigOperation
+            {
+                Key = key,
+                Call = call,
+                Invoked = invoked,
+                Completed = _client.Now,
+                Outcome = answer.Outcome,
+                Body = call is ConfigCall.Remove or ConfigCall.RollBack ? "" : body,
+                Version = answer.Value?.Version ?? 0,
+                Tag = answer.Value?.Tag ?? 0,
+                KnownVersion = call is ConfigCall.Replace or ConfigCall.RollBack ? wanted : 0,
+                KnownBody = call == ConfigCall.Replace ? before!.Body : "",
+            }
+        );
         return answer.Value is not null && call != ConfigCall.RollBack ? told : null;
     }
 

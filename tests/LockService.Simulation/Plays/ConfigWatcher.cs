@@ -50,12 +50,20 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     {
         long known = _present.GetValueOrDefault(key);
         TimeSpan wait = client.Between(1, 3_000);
-        Answer<long> answer = await client.AskAsync(
-            isKeyed: false,
-            async (service, _, aborted) => new Answer<long>(
-                Answer<bool>.Ok,
-                (await service.Configuration.GetAsync(key, null, known == 0 ? null : [known], wait, aborted).ConfigureAwait(false))?.State.Tag ?? 0),
-            wait).ConfigureAwait(false);
+        Answer<long> answer = await client
+            .AskAsync(
+                isKeyed: false,
+                async (service, _, aborted) =>
+                    new Answer<long>(
+                        Answer<bool>.Ok,
+                        (await service.Configuration.GetAsync(key, null, known == 0 ? null : [known], wait, aborted).ConfigureAwait(false))
+                            ?.State
+                            .Tag
+                            ?? 0
+                    ),
+                wait
+            )
+            .ConfigureAwait(false);
         if (answer.Outcome == CallOutcome.Done)
         {
             See(key, answer.Value);
@@ -65,11 +73,14 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     private async Task FollowAsync()
     {
         TimeSpan time = client.Between(1, LongestStreamMs);
-        Answer<IReadOnlyList<ConfigEvent>> answer = await client.AskAsync(
-            isKeyed: false,
-            async (service, _, aborted) => new Answer<IReadOnlyList<ConfigEvent>>(
-                Answer<bool>.Ok, await ReadAsync(service, time, aborted).ConfigureAwait(false)),
-            time).ConfigureAwait(false);
+        Answer<IReadOnlyList<ConfigEvent>> answer = await client
+            .AskAsync(
+                isKeyed: false,
+                async (service, _, aborted) =>
+                    new Answer<IReadOnlyList<ConfigEvent>>(Answer<bool>.Ok, await ReadAsync(service, time, aborted).ConfigureAwait(false)),
+                time
+            )
+            .ConfigureAwait(false);
         foreach (ConfigEvent one in answer.Value ?? [])
         {
             _lastEventId = one.Id;
@@ -90,7 +101,9 @@ internal sealed class ConfigWatcher(CommandClient client, string[] keys, string 
     {
         var events = new List<ConfigEvent>();
         TimeSpan end = client.Now + time;
-        using Subscription<ConfigEvent> stream = await service.Configuration.ListenAsync("key-", _ => true, _lastEventId, aborted).ConfigureAwait(false);
+        using Subscription<ConfigEvent> stream = await service
+            .Configuration.ListenAsync("key-", _ => true, _lastEventId, aborted)
+            .ConfigureAwait(false);
         while (end - client.Now >= s_shortest)
         {
             events.AddRange(await stream.ReadAsync(end - client.Now, aborted).ConfigureAwait(false));

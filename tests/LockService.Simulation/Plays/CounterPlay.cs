@@ -23,7 +23,10 @@ internal sealed class CounterPlay : IPlay
     {
         (_cluster, _random) = (cluster, cluster.Random);
         _history = new CounterHistory(clock: cluster.Outside.Clock);
-        _names = [.. Enumerable.Range(0, _random.Next(1, 4)).Select(number => string.Create(CultureInfo.InvariantCulture, $"counter-{number}"))];
+        _names =
+        [
+            .. Enumerable.Range(0, _random.Next(1, 4)).Select(number => string.Create(CultureInfo.InvariantCulture, $"counter-{number}")),
+        ];
     }
 
     public Task RunAsync() => Task.WhenAll(Enumerable.Range(0, _random.Next(2, 12)).Select(_ => WorkAsync(_random.Next(5, 40))));
@@ -56,7 +59,11 @@ internal sealed class CounterPlay : IPlay
                     break;
                 default:
                     TimeSpan invoked = _history.Now;
-                    Record(name, invoked, [await AskAsync(_random.Next(_cluster.Instances.Length), name, null, repeats: false).ConfigureAwait(false)]);
+                    Record(
+                        name,
+                        invoked,
+                        [await AskAsync(_random.Next(_cluster.Instances.Length), name, null, repeats: false).ConfigureAwait(false)]
+                    );
                     break;
             }
 
@@ -67,25 +74,37 @@ internal sealed class CounterPlay : IPlay
     /// <summary>Adds one to what it has read, if that has not changed since.</summary>
     private async Task CompareAndSetAsync(string name)
     {
-        Answer<CounterState?> read = await _cluster.Caller.AskAsync(
-            _random.Next(_cluster.Instances.Length),
-            async (service, aborted) => new Answer<CounterState?>(
-                Answer<CounterState?>.Ok, await service.Counters.GetAsync(name, aborted).ConfigureAwait(false))).ConfigureAwait(false);
+        Answer<CounterState?> read = await _cluster
+            .Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
+                new Answer<CounterState?>(Answer<CounterState?>.Ok, await service.Counters.GetAsync(name, aborted).ConfigureAwait(false))
+            )
+            .ConfigureAwait(false);
         if (read.Value is not { } before)
         {
             return;
         }
 
         TimeSpan invoked = _history.Now;
-        Record(name, invoked, [await _cluster.Caller.AskAsync(
-            _random.Next(_cluster.Instances.Length),
-            async (service, aborted) =>
-            {
-                var unchanged = new StateCondition(Versions: [before.Version]);
-                return await service.Counters.SetAsync(name, before.Value + 1, unchanged, key: null, aborted).ConfigureAwait(false) is { } after
-                    ? new Answer<IncrementResult>(Answer<IncrementResult>.Ok, new IncrementResult(after.Value, before.Value, InRange: true))
-                    : new Answer<IncrementResult>(Answer<IncrementResult>.Held);
-            }).ConfigureAwait(false)]);
+        Record(
+            name,
+            invoked,
+            [
+                await _cluster
+                    .Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) =>
+                    {
+                        var unchanged = new StateCondition(Versions: [before.Version]);
+                        return
+                            await service.Counters.SetAsync(name, before.Value + 1, unchanged, key: null, aborted).ConfigureAwait(false)
+                                is { } after
+                            ? new Answer<IncrementResult>(
+                                Answer<IncrementResult>.Ok,
+                                new IncrementResult(after.Value, before.Value, InRange: true)
+                            )
+                            : new Answer<IncrementResult>(Answer<IncrementResult>.Held);
+                    })
+                    .ConfigureAwait(false),
+            ]
+        );
     }
 
     private async Task IncrementUnderKeyAsync(string name, int copies)
@@ -93,7 +112,11 @@ internal sealed class CounterPlay : IPlay
         string key = string.Create(CultureInfo.InvariantCulture, $"increment-{++_keys}");
         int instance = _random.Next(_cluster.Instances.Length);
         TimeSpan invoked = _history.Now;
-        Record(name, invoked, await Task.WhenAll(Enumerable.Range(0, copies).Select(copy => SettleAsync(instance + copy, copy))).ConfigureAwait(false));
+        Record(
+            name,
+            invoked,
+            await Task.WhenAll(Enumerable.Range(0, copies).Select(copy => SettleAsync(instance + copy, copy))).ConfigureAwait(false)
+        );
 
         async Task<Answer<IncrementResult>> SettleAsync(int place, int copy)
         {
@@ -116,50 +139,66 @@ internal sealed class CounterPlay : IPlay
         }
     }
 
-    private Task<Answer<IncrementResult>> AskAsync(int instance, string name, string? key, bool repeats) => _cluster.Caller.AskAsync(
-        instance,
-        async (service, aborted) =>
-        {
-            var options = new IncrementOptions { Key = key is null ? null : Caller.Key("increment", key) };
-            return new Answer<IncrementResult>(
-                Answer<IncrementResult>.Ok, await service.Counters.IncrementAsync(name, options, aborted).ConfigureAwait(false));
-        },
-        repeats: repeats);
+    private Task<Answer<IncrementResult>> AskAsync(int instance, string name, string? key, bool repeats) =>
+        _cluster.Caller.AskAsync(
+            instance,
+            async (service, aborted) =>
+            {
+                var options = new IncrementOptions { Key = key is null ? null : Caller.Key("increment", key) };
+                return new Answer<IncrementResult>(
+                    Answer<IncrementResult>.Ok,
+                    await service.Counters.IncrementAsync(name, options, aborted).ConfigureAwait(false)
+                );
+            },
+            repeats: repeats
+        );
 
     /// <returns>Null if nobody could tell.</returns>
     private async Task<long?> ReadAsync(string name)
     {
         TimeSpan invoked = _history.Now;
-        Answer<long> answer = await _cluster.Caller.AskAsync(
-            _random.Next(_cluster.Instances.Length),
-            async (service, aborted) => new Answer<long>(
-                // One that does not exist yet has 0.
-                Answer<long>.Ok, (await service.Counters.GetAsync(name, aborted).ConfigureAwait(false))?.Value ?? 0)).ConfigureAwait(false);
+        Answer<long> answer = await _cluster
+            .Caller.AskAsync(_random.Next(_cluster.Instances.Length), async (service, aborted) => new Answer<long>(
+                    // One that does not exist yet has 0.
+                    Answer<long>.Ok,
+                    (await service.Counters.GetAsync(name, aborted).ConfigureAwait(false))?.Value ?? 0
+                ))
+            .ConfigureAwait(false);
         if (answer.Outcome != CallOutcome.Done)
         {
             return null;
         }
 
-        Add(new CounterOperation
-        {
-            Counter = name, IsRead = true, Invoked = invoked, Completed = _history.Now, Outcome = CallOutcome.Done, Values = [answer.Value],
-        });
+        Add(
+            new CounterOperation
+            {
+                Counter = name,
+                IsRead = true,
+                Invoked = invoked,
+                Completed = _history.Now,
+                Outcome = CallOutcome.Done,
+                Values = [answer.Value],
+            }
+        );
         return answer.Value;
     }
 
     private void Record(string name, TimeSpan invoked, Answer<IncrementResult>[] answers)
     {
         long[] values = [.. answers.Where(answer => answer.Outcome == CallOutcome.Done).Select(answer => answer.Value.Value)];
-        Add(new CounterOperation
-        {
-            Counter = name,
-            Invoked = invoked,
-            Completed = _history.Now,
-            Outcome = values.Length > 0 ? CallOutcome.Done
-                : answers.All(answer => answer.Outcome == CallOutcome.Refused) ? CallOutcome.Refused
-                : CallOutcome.Unknown,
-            Values = values,
-        });
+        Add(
+            new CounterOperation
+            {
+                Counter = name,
+                Invoked = invoked,
+                Completed = _history.Now,
+                Outcome =
+                    values.Length > 0 ? CallOutcome.Done
+                    : answers.All(answer => answer.Outcome == CallOutcome.Refused) ? CallOutcome.Refused
+                    : CallOutcome.Unknown,
+                Values = values,
+            }
+        );
     }
 
     private void Add(CounterOperation operation)
@@ -168,5 +207,6 @@ internal sealed class CounterPlay : IPlay
         _cluster.Tell("client", operation.ToString());
     }
 
-    private Task PauseAsync(int leastMs, int mostMs) => Task.Delay(TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs)), _cluster.Outside.Clock);
+    private Task PauseAsync(int leastMs, int mostMs) =>
+        Task.Delay(TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs)), _cluster.Outside.Clock);
 }

@@ -38,7 +38,8 @@ internal sealed class GroupPlay : IPlay
     public async Task RunAsync()
     {
         Task looking = LookAsync();
-        await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 8)).Select(place => LiveAndDieAsync(place, _random.Next(1, 6)))).ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, _random.Next(2, 8)).Select(place => LiveAndDieAsync(place, _random.Next(1, 6))))
+            .ConfigureAwait(false);
         _isOver = true;
         await looking.ConfigureAwait(false);
     }
@@ -47,7 +48,10 @@ internal sealed class GroupPlay : IPlay
     public async Task ConcludeAsync()
     {
         GroupProcess[] all = [.. Enumerable.Range(0, _random.Next(1, 6)).Select(place => NewProcess($"last-{place}", s_lastLease))];
-        if (!await IsEmptyAsync().ConfigureAwait(false) || !(await Task.WhenAll(all.Select(one => one.JoinAsync())).ConfigureAwait(false)).All(joined => joined))
+        if (
+            !await IsEmptyAsync().ConfigureAwait(false)
+            || !(await Task.WhenAll(all.Select(one => one.JoinAsync())).ConfigureAwait(false)).All(joined => joined)
+        )
         {
             _late.Add("The group did not become usable after all faults.");
             return;
@@ -102,7 +106,11 @@ internal sealed class GroupPlay : IPlay
     }
 
     private GroupProcess NewProcess(string member, TimeSpan ttl) =>
-        new(_cluster, new WorkingMember(_history, Group, $"{member}/{++_processes}"), new GroupProcess.Role(Group, member, _random.Next(1, 4), ttl, _partitions));
+        new(
+            _cluster,
+            new WorkingMember(_history, Group, $"{member}/{++_processes}"),
+            new GroupProcess.Role(Group, member, _random.Next(1, 4), ttl, _partitions)
+        );
 
     /// <summary>Looks who is there: what changes has a higher number.</summary>
     private async Task LookAsync()
@@ -110,7 +118,10 @@ internal sealed class GroupPlay : IPlay
         long generation = 0;
         while (!_isOver)
         {
-            var condition = new GroupCondition(After: generation, Wait: _random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(500));
+            var condition = new GroupCondition(
+                After: generation,
+                Wait: _random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(500)
+            );
             if (await GetAsync(condition).ConfigureAwait(false) is { } group)
             {
                 if (group.Generation < generation)
@@ -130,10 +141,20 @@ internal sealed class GroupPlay : IPlay
         }
     }
 
-    private async Task<GroupState?> GetAsync(GroupCondition condition) => (await _cluster.Caller.AskAsync(
-        _random.Next(_cluster.Instances.Length),
-        async (service, aborted) => new Answer<GroupState>(Answer<GroupState>.Ok, await service.Groups.GetAsync(Group, condition, aborted).ConfigureAwait(false)),
-        condition.Wait).ConfigureAwait(false)).Value;
+    private async Task<GroupState?> GetAsync(GroupCondition condition) =>
+        (
+            await _cluster
+                .Caller.AskAsync(
+                    _random.Next(_cluster.Instances.Length),
+                    async (service, aborted) =>
+                        new Answer<GroupState>(
+                            Answer<GroupState>.Ok,
+                            await service.Groups.GetAsync(Group, condition, aborted).ConfigureAwait(false)
+                        ),
+                    condition.Wait
+                )
+                .ConfigureAwait(false)
+        ).Value;
 
     /// <summary>Waits until the leases of all who vanished have ended, of which some may have to be found by a sweep first.</summary>
     private async Task<bool> IsEmptyAsync()
@@ -159,12 +180,17 @@ internal sealed class GroupPlay : IPlay
         int[] counts = [.. members.Select(one => one.Partitions.Count)];
         if (members.Length > 0 && members.SelectMany(one => one.Partitions).Distinct().Count() < _partitions)
         {
-            _late.Add($"Of {_partitions} partitions {string.Join(" + ", counts)} are assigned to {members.Length} members {s_settling.TotalSeconds} s after the last change.");
+            _late.Add(
+                $"Of {_partitions} partitions {string.Join(" + ", counts)} are assigned to {members.Length} members {s_settling.TotalSeconds} s after the last change."
+            );
         }
 
-        _late.AddRange(members.Zip(counts)
-            .Where(one => Math.Abs(one.Second - ((double)_partitions * one.First.Weight / weights)) >= 1)
-            .Select(one => $"A member of weight {one.First.Weight} of {weights} has {one.Second} of {_partitions} partitions."));
+        _late.AddRange(
+            members
+                .Zip(counts)
+                .Where(one => Math.Abs(one.Second - ((double)_partitions * one.First.Weight / weights)) >= 1)
+                .Select(one => $"A member of weight {one.First.Weight} of {weights} has {one.Second} of {_partitions} partitions.")
+        );
     }
 
     private Task PauseAsync(int leastMs, int mostMs) => Task.Delay(Between(leastMs, mostMs), _cluster.Outside.Clock);

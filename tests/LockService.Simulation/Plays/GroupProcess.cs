@@ -20,8 +20,14 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
     internal async Task<bool> JoinAsync()
     {
         TimeSpan sent = member.Now;
-        var options = new JoinOptions { Member = role.Member, Weight = role.Weight, Ttl = role.Ttl };
-        Answer<MemberLease> answer = await AskAsync((service, aborted) => service.Groups.JoinAsync(role.Group, options, aborted)).ConfigureAwait(false);
+        var options = new JoinOptions
+        {
+            Member = role.Member,
+            Weight = role.Weight,
+            Ttl = role.Ttl,
+        };
+        Answer<MemberLease> answer = await AskAsync((service, aborted) => service.Groups.JoinAsync(role.Group, options, aborted))
+            .ConfigureAwait(false);
         if (answer.Value is not { } lease)
         {
             return false;
@@ -50,7 +56,11 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
                 Key = _random.Next(5) == 0 ? Caller.Key("assignment", $"{_leaseId}/{++_keys}") : null,
             };
             Answer<AssignmentResult> answer = await AskAsync<AssignmentResult>(
-                async (service, aborted) => await service.Groups.AssignAsync(role.Group, _leaseId, options, aborted).ConfigureAwait(false), options.Wait).ConfigureAwait(false);
+                    async (service, aborted) =>
+                        await service.Groups.AssignAsync(role.Group, _leaseId, options, aborted).ConfigureAwait(false),
+                    options.Wait
+                )
+                .ConfigureAwait(false);
             TimeSpan pause = TimeSpan.FromMilliseconds(200);
             switch (answer.Value)
             {
@@ -77,8 +87,11 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
     internal async Task LeaveAsync()
     {
         Die();
-        await AskAsync<object>(async (service, _) =>
-            await service.Groups.LeaveAsync(role.Group, _leaseId, null).ConfigureAwait(false) ? new object() : null).ConfigureAwait(false);
+        await AskAsync<object>(
+                async (service, _) =>
+                    await service.Groups.LeaveAsync(role.Group, _leaseId, null).ConfigureAwait(false) ? new object() : null
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>It works no more, and tells nobody.</summary>
@@ -101,7 +114,9 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
             TimeSpan sent = member.Now;
             ReadOnlyMemory<byte>? data = _random.Next(10) == 0 ? "1"u8.ToArray() : default(ReadOnlyMemory<byte>?);
             Answer<MemberLease> answer = await AskAsync(
-                (service, aborted) => service.Groups.RenewAsync(role.Group, _leaseId, null, data, null, aborted)).ConfigureAwait(false);
+                    (service, aborted) => service.Groups.RenewAsync(role.Group, _leaseId, null, data, null, aborted)
+                )
+                .ConfigureAwait(false);
             if (answer.Value is { } lease && !_isOver)
             {
                 member.Granted(sent, lease.Ttl * (1 - cluster.Drift));
@@ -112,10 +127,15 @@ internal sealed class GroupProcess(Cluster cluster, WorkingMember member, GroupP
     }
 
     private Task<Answer<T>> AskAsync<T>(Func<Coordination, CancellationToken, Task<T?>> call, TimeSpan wait = default)
-        where T : class => cluster.Caller.AskAsync(
-        _random.Next(cluster.Instances.Length),
-        async (service, aborted) => await call(service, aborted).ConfigureAwait(false) is { } done ? new Answer<T>(Answer<T>.Ok, done) : new Answer<T>(Answer<T>.Ended),
-        wait);
+        where T : class =>
+        cluster.Caller.AskAsync(
+            _random.Next(cluster.Instances.Length),
+            async (service, aborted) =>
+                await call(service, aborted).ConfigureAwait(false) is { } done
+                    ? new Answer<T>(Answer<T>.Ok, done)
+                    : new Answer<T>(Answer<T>.Ended),
+            wait
+        );
 
     /// <summary>What a process is in its group.</summary>
     internal sealed record Role(string Group, string Member, int Weight, TimeSpan Ttl, int Partitions);

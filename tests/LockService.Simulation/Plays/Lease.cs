@@ -26,7 +26,13 @@ internal abstract record Prize(IReadOnlyList<(string Name, bool Shared)> Locks)
     internal abstract Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted);
 
     /// <returns>Null if the lease has ended.</returns>
-    internal abstract Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, KeyedRequest? key, CancellationToken aborted);
+    internal abstract Task<Lease?> RenewAsync(
+        Coordination service,
+        string leaseId,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken aborted
+    );
 
     /// <returns>False if the lease had ended.</returns>
     internal abstract Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key);
@@ -39,7 +45,9 @@ internal abstract record Prize(IReadOnlyList<(string Name, bool Shared)> Locks)
 internal sealed record SingleLock(string Name, bool Shared) : Prize([(Name, Shared)])
 {
     internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted) =>
-        await service.Locks.AcquireAsync(Name, options with { Mode = Shared ? LockMode.Shared : LockMode.Exclusive }, aborted).ConfigureAwait(false) switch
+        await service
+            .Locks.AcquireAsync(Name, options with { Mode = Shared ? LockMode.Shared : LockMode.Exclusive }, aborted)
+            .ConfigureAwait(false) switch
         {
             AcquireResult.Granted(var grant) => Of(grant),
             AcquireResult.Held => null,
@@ -49,18 +57,34 @@ internal sealed record SingleLock(string Name, bool Shared) : Prize([(Name, Shar
     /// <summary>Whether its holder acquires it again instead of renewing its lease.</summary>
     internal bool IsReacquired { get; init; }
 
-    internal override async Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, KeyedRequest? key, CancellationToken aborted)
+    internal override async Task<Lease?> RenewAsync(
+        Coordination service,
+        string leaseId,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken aborted
+    )
     {
         if (!IsReacquired || ttl is null)
         {
             return await service.Locks.RenewAsync(Name, leaseId, ttl, key, aborted).ConfigureAwait(false) is { } grant ? Of(grant) : null;
         }
 
-        var again = new AcquireOptions { LeaseId = leaseId, Ttl = ttl.Value, Key = key, Owner = "", Mode = Shared ? LockMode.Shared : LockMode.Exclusive };
-        return await service.Locks.AcquireAsync(Name, again, aborted).ConfigureAwait(false) is AcquireResult.Granted(var back) ? Of(back) : null;
+        var again = new AcquireOptions
+        {
+            LeaseId = leaseId,
+            Ttl = ttl.Value,
+            Key = key,
+            Owner = "",
+            Mode = Shared ? LockMode.Shared : LockMode.Exclusive,
+        };
+        return await service.Locks.AcquireAsync(Name, again, aborted).ConfigureAwait(false) is AcquireResult.Granted(var back)
+            ? Of(back)
+            : null;
     }
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) => service.Locks.ReleaseAsync(Name, leaseId, key);
+    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
+        service.Locks.ReleaseAsync(Name, leaseId, key);
 }
 
 internal sealed record SeveralLocks(IReadOnlyList<(string Name, bool Shared)> Locks) : Prize(Locks)
@@ -76,10 +100,16 @@ internal sealed record SeveralLocks(IReadOnlyList<(string Name, bool Shared)> Lo
         };
     }
 
-    internal override async Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, KeyedRequest? key, CancellationToken aborted) =>
-        await service.MultiLocks.RenewAsync(leaseId, ttl, key, aborted).ConfigureAwait(false) is { } grant ? Of(grant) : null;
+    internal override async Task<Lease?> RenewAsync(
+        Coordination service,
+        string leaseId,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken aborted
+    ) => await service.MultiLocks.RenewAsync(leaseId, ttl, key, aborted).ConfigureAwait(false) is { } grant ? Of(grant) : null;
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) => service.MultiLocks.ReleaseAsync(leaseId, key);
+    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
+        service.MultiLocks.ReleaseAsync(leaseId, key);
 }
 
 /// <param name="Name">The election.</param>
@@ -88,7 +118,14 @@ internal sealed record Lead(string Name, Func<string?> Successor) : Prize([(Name
 {
     internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted)
     {
-        var asked = new CampaignOptions { Candidate = options.Owner, Ttl = options.Ttl, Wait = options.Wait, Priority = options.Priority, Key = options.Key };
+        var asked = new CampaignOptions
+        {
+            Candidate = options.Owner,
+            Ttl = options.Ttl,
+            Wait = options.Wait,
+            Priority = options.Priority,
+            Key = options.Key,
+        };
         return await service.Elections.CampaignAsync(Name, asked, aborted).ConfigureAwait(false) switch
         {
             CampaignResult.Elected(var lead) => Of(lead),
@@ -97,8 +134,13 @@ internal sealed record Lead(string Name, Func<string?> Successor) : Prize([(Name
         };
     }
 
-    internal override async Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, KeyedRequest? key, CancellationToken aborted) =>
-        await service.Elections.RenewAsync(Name, leaseId, ttl, key, aborted).ConfigureAwait(false) is { } lead ? Of(lead) : null;
+    internal override async Task<Lease?> RenewAsync(
+        Coordination service,
+        string leaseId,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken aborted
+    ) => await service.Elections.RenewAsync(Name, leaseId, ttl, key, aborted).ConfigureAwait(false) is { } lead ? Of(lead) : null;
 
     internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
         service.Elections.ResignAsync(Name, leaseId, Successor(), key);
@@ -110,7 +152,15 @@ internal sealed record SomePermits(string Name, int Count) : Prize([(Name, true)
 {
     internal override async Task<Lease?> AcquireAsync(Coordination service, AcquireOptions options, CancellationToken aborted)
     {
-        var asked = new PermitOptions { Permits = Count, Owner = options.Owner, Ttl = options.Ttl, Wait = options.Wait, Priority = options.Priority, Key = options.Key };
+        var asked = new PermitOptions
+        {
+            Permits = Count,
+            Owner = options.Owner,
+            Ttl = options.Ttl,
+            Wait = options.Wait,
+            Priority = options.Priority,
+            Key = options.Key,
+        };
         return await service.Semaphores.AcquireAsync(Name, asked, aborted).ConfigureAwait(false) switch
         {
             PermitResult.Granted(var grant) => Of(grant),
@@ -121,10 +171,17 @@ internal sealed record SomePermits(string Name, int Count) : Prize([(Name, true)
         };
     }
 
-    internal override async Task<Lease?> RenewAsync(Coordination service, string leaseId, TimeSpan? ttl, KeyedRequest? key, CancellationToken aborted) =>
-        await service.Semaphores.RenewAsync(Name, leaseId, ttl, key, aborted).ConfigureAwait(false) is { } grant ? Of(grant) : null;
+    internal override async Task<Lease?> RenewAsync(
+        Coordination service,
+        string leaseId,
+        TimeSpan? ttl,
+        KeyedRequest? key,
+        CancellationToken aborted
+    ) => await service.Semaphores.RenewAsync(Name, leaseId, ttl, key, aborted).ConfigureAwait(false) is { } grant ? Of(grant) : null;
 
-    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) => service.Semaphores.ReleaseAsync(Name, leaseId, key);
+    internal override Task<bool> ReleaseAsync(Coordination service, string leaseId, KeyedRequest? key) =>
+        service.Semaphores.ReleaseAsync(Name, leaseId, key);
 
-    private static Lease Of(PermitGrant grant) => new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited) { Members = grant.Members ?? [] };
+    private static Lease Of(PermitGrant grant) =>
+        new(grant.LeaseId, grant.FencingToken, grant.Ttl, grant.Waited) { Members = grant.Members ?? [] };
 }

@@ -42,7 +42,9 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
         LastOwner = wanted.Owner;
         TimeSpan? hungUp = null;
         using var hangUp = new CancellationTokenSource();
-        using ITimer? timer = patience is { } limit ? cluster.Outside.Clock.CreateTimer(_ => HangUp(), null, limit, Timeout.InfiniteTimeSpan) : null;
+        using ITimer? timer = patience is { } limit
+            ? cluster.Outside.Clock.CreateTimer(_ => HangUp(), null, limit, Timeout.InfiniteTimeSpan)
+            : null;
         Answer<Lease> answer = await AskAsync(prize, wanted, insists, repeats: false, hangUp.Token).ConfigureAwait(false);
         while (insists && answer.NeedsRepetition && MayRepeat(wanted))
         {
@@ -100,10 +102,11 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
     internal async Task LookAsync(string lockName)
     {
         TimeSpan invoked = history.Now;
-        Answer<LockState> answer = await cluster.Caller.AskAsync(
-            _random.Next(cluster.Instances.Length),
-            async (service, aborted) => new Answer<LockState>(
-                Answer<LockState>.Ok, await service.Locks.GetAsync(lockName, aborted).ConfigureAwait(false))).ConfigureAwait(false);
+        Answer<LockState> answer = await cluster
+            .Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
+                new Answer<LockState>(Answer<LockState>.Ok, await service.Locks.GetAsync(lockName, aborted).ConfigureAwait(false))
+            )
+            .ConfigureAwait(false);
         if (answer.Value is { } state)
         {
             history.Add(new QueueSighting(lockName, invoked, history.Now, [.. state.Waiters.Select(waiter => waiter.Owner)]));
@@ -117,12 +120,19 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
     internal async Task<long> LookWhoLeadsAsync(string election, long after)
     {
         TimeSpan wait = _random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(500);
-        Answer<ElectionState> answer = await cluster.Caller.AskAsync(
-            _random.Next(cluster.Instances.Length),
-            async (service, aborted) => new Answer<ElectionState>(Answer<ElectionState>.Ok, wait == TimeSpan.Zero
-                ? await service.Elections.GetAsync(election, aborted).ConfigureAwait(false)
-                : await service.Elections.WaitForLeaderAsync(election, after, wait, aborted).ConfigureAwait(false)),
-            wait).ConfigureAwait(false);
+        Answer<ElectionState> answer = await cluster
+            .Caller.AskAsync(
+                _random.Next(cluster.Instances.Length),
+                async (service, aborted) =>
+                    new Answer<ElectionState>(
+                        Answer<ElectionState>.Ok,
+                        wait == TimeSpan.Zero
+                            ? await service.Elections.GetAsync(election, aborted).ConfigureAwait(false)
+                            : await service.Elections.WaitForLeaderAsync(election, after, wait, aborted).ConfigureAwait(false)
+                    ),
+                wait
+            )
+            .ConfigureAwait(false);
         if (answer.Value?.Leader is not { } leader)
         {
             return after;
@@ -140,17 +150,22 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
     internal async Task VerifyAsync(Held held)
     {
         LockOperation grant = held.Operation;
-        Answer<bool> answer = await cluster.Caller.AskAsync(
-            _random.Next(cluster.Instances.Length),
-            async (service, aborted) => new Answer<bool>(
-                Answer<bool>.Ok, await service.Locks.VerifyAsync(held.Prize.Locks[0].Name, grant.Token, aborted).ConfigureAwait(false))).ConfigureAwait(false);
+        Answer<bool> answer = await cluster
+            .Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
+                new Answer<bool>(
+                    Answer<bool>.Ok,
+                    await service.Locks.VerifyAsync(held.Prize.Locks[0].Name, grant.Token, aborted).ConfigureAwait(false)
+                )
+            )
+            .ConfigureAwait(false);
         if (answer is { Outcome: CallOutcome.Done, Value: false } && history.Now < grant.Deadline)
         {
             cluster.Caller.Report($"At {history.Now.TotalMilliseconds} ms the token of a present holder is not valid: {grant}.");
         }
     }
 
-    internal Task PauseAsync(int leastMs, int mostMs) => Task.Delay(TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs)), cluster.Outside.Clock);
+    internal Task PauseAsync(int leastMs, int mostMs) =>
+        Task.Delay(TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs)), cluster.Outside.Clock);
 
     /// <summary>A repetition must come within the retention, and its answer too.</summary>
     private bool MayRepeat(LockOperation wanted) => history.Now - wanted.Invoked < cluster.Retention / 2;
@@ -169,53 +184,96 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, string n
         };
         return cluster.Caller.AskAsync(
             wanted.Instance,
-            async (service, aborted) => await prize.AcquireAsync(service, options, aborted).ConfigureAwait(false) switch
-            {
-                null => new Answer<Lease>(Answer<Lease>.Held),
-                { Id: "" } => new Answer<Lease>(Answer<Lease>.Ended),
-                var lease => new Answer<Lease>(Answer<Lease>.Ok, lease),
-            },
+            async (service, aborted) =>
+                await prize.AcquireAsync(service, options, aborted).ConfigureAwait(false) switch
+                {
+                    null => new Answer<Lease>(Answer<Lease>.Held),
+                    { Id: "" } => new Answer<Lease>(Answer<Lease>.Ended),
+                    var lease => new Answer<Lease>(Answer<Lease>.Ok, lease),
+                },
             wanted.Wait,
             repeats,
-            hangUp);
+            hangUp
+        );
     }
 
-    private Task<Answer<Lease>> RenewOnceAsync(int instance, Held held, TimeSpan? ttl, string? key, bool repeats) => cluster.Caller.AskAsync(
-        instance,
-        async (service, aborted) =>
-            await held.Prize.RenewAsync(service, held.Operation.LeaseId, ttl, key is null ? null : Caller.Key("renew", key), aborted).ConfigureAwait(false) is { } lease
-                ? new Answer<Lease>(Answer<Lease>.Ok, lease)
-                : new Answer<Lease>(Answer<Lease>.Ended),
-        repeats: repeats);
+    private Task<Answer<Lease>> RenewOnceAsync(int instance, Held held, TimeSpan? ttl, string? key, bool repeats) =>
+        cluster.Caller.AskAsync(
+            instance,
+            async (service, aborted) =>
+                await held
+                    .Prize.RenewAsync(service, held.Operation.LeaseId, ttl, key is null ? null : Caller.Key("renew", key), aborted)
+                    .ConfigureAwait(false)
+                    is { } lease
+                    ? new Answer<Lease>(Answer<Lease>.Ok, lease)
+                    : new Answer<Lease>(Answer<Lease>.Ended),
+            repeats: repeats
+        );
 
-    private Task<Answer<Lease>> ReleaseOnceAsync(int instance, Held held, bool isKeyed, bool repeats) => cluster.Caller.AskAsync(
-        instance,
-        async (service, _) => new Answer<Lease>(
-            await held.Prize.ReleaseAsync(service, held.Operation.LeaseId, isKeyed ? Caller.Key("release", held.Operation.Owner) : null).ConfigureAwait(false)
-                ? Answer<Lease>.Ok
-                : Answer<Lease>.Ended),
-        repeats: repeats);
+    private Task<Answer<Lease>> ReleaseOnceAsync(int instance, Held held, bool isKeyed, bool repeats) =>
+        cluster.Caller.AskAsync(
+            instance,
+            async (service, _) =>
+                new Answer<Lease>(
+                    await held
+                        .Prize.ReleaseAsync(service, held.Operation.LeaseId, isKeyed ? Caller.Key("release", held.Operation.Owner) : null)
+                        .ConfigureAwait(false)
+                        ? Answer<Lease>.Ok
+                        : Answer<Lease>.Ended
+                ),
+            repeats: repeats
+        );
 
-    private LockOperation Later(LockCall call, Held held) => held.Operation with
-    {
-        Call = call, Instance = _random.Next(cluster.Instances.Length), Invoked = history.Now, Repeated = null, HungUp = null, Waited = TimeSpan.Zero,
-    };
+    private LockOperation Later(LockCall call, Held held) =>
+        held.Operation with
+        {
+            Call = call,
+            Instance = _random.Next(cluster.Instances.Length),
+            Invoked = history.Now,
+            Repeated = null,
+            HungUp = null,
+            Waited = TimeSpan.Zero,
+        };
 
     /// <summary>A careful client counts on less than it was told, by as much as clocks may be wrong.</summary>
     private LockOperation Record(Prize prize, LockOperation wanted, Answer<Lease> answer)
     {
         double certain = 1 - cluster.Drift;
-        LockOperation told = wanted with { Completed = history.Now, Status = answer.Status, Outcome = answer.Outcome, Wait = wanted.Wait * certain, MinHold = wanted.MinHold * certain };
+        LockOperation told = wanted with
+        {
+            Completed = history.Now,
+            Status = answer.Status,
+            Outcome = answer.Outcome,
+            Wait = wanted.Wait * certain,
+            MinHold = wanted.MinHold * certain,
+        };
         if (answer.Value is { } lease)
         {
-            told = told with { LeaseId = lease.Id, Token = lease.Token, Ttl = lease.Ttl * certain, Waited = lease.Waited * certain, Members = lease.Members };
+            told = told with
+            {
+                LeaseId = lease.Id,
+                Token = lease.Token,
+                Ttl = lease.Ttl * certain,
+                Waited = lease.Waited * certain,
+                Members = lease.Members,
+            };
         }
 
         foreach ((string lockName, bool shared) in prize.Locks)
         {
-            LockOperation one = prize.Locks.Count == 1
-                ? told with { Shared = shared }
-                : told with { Lock = lockName, Shared = shared, Owner = $"{told.Owner}/{lockName}", LeaseId = $"{told.LeaseId}/{lockName}" };
+            LockOperation one =
+                prize.Locks.Count == 1
+                    ? told with
+                    {
+                        Shared = shared,
+                    }
+                    : told with
+                    {
+                        Lock = lockName,
+                        Shared = shared,
+                        Owner = $"{told.Owner}/{lockName}",
+                        LeaseId = $"{told.LeaseId}/{lockName}",
+                    };
             history.Add(one);
             cluster.Tell("client", one.ToString());
         }

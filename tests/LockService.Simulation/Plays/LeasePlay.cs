@@ -29,8 +29,17 @@ internal sealed class LeasePlay : IPlay
         string name = kind.ToString().ToLowerInvariant();
         _client = new LeaseClient(cluster, _history, name);
         int count = kind == LeaseKind.Several ? _random.Next(2, 6) : _random.Next(1, 4);
-        _names = [.. Enumerable.Range(0, count).Select(number =>
-            string.Create(CultureInfo.InvariantCulture, $"{(kind == LeaseKind.Permits && _random.Next(2) == 0 ? "pool" : name)}-{number}"))];
+        _names =
+        [
+            .. Enumerable
+                .Range(0, count)
+                .Select(number =>
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"{(kind == LeaseKind.Permits && _random.Next(2) == 0 ? "pool" : name)}-{number}"
+                    )
+                ),
+        ];
         _setter = kind == LeaseKind.Permits ? new PermitSetter(cluster, _history, _names) : null;
         _stores = _names.ToDictionary(one => one, _ => new FencedStore(fenced: true));
     }
@@ -50,7 +59,11 @@ internal sealed class LeasePlay : IPlay
     {
         yield return ExclusionChecker.Check(_history);
         yield return TokenChecker.Check(_history);
-        yield return new CheckReport("fence", [.. _stores.Values.SelectMany(store => store.Violations())], new Dictionary<string, double>());
+        yield return new CheckReport(
+            "fence",
+            [.. _stores.Values.SelectMany(store => store.Violations())],
+            new Dictionary<string, double>()
+        );
 
         // A caller that waits for several locks, and those behind it, do not get one as soon as its lease has ended; nor does a leader's successor.
         yield return _kind == LeaseKind.Single
@@ -84,19 +97,33 @@ internal sealed class LeasePlay : IPlay
     private IEnumerable<LoggedTransaction> LogOf(string folder)
     {
         HashSet<string> paths = [.. _names.Select(name => $"{_cluster.Options.Root}/{folder}/{name}")];
-        return _cluster.Server.Witness.Transactions.Select(transaction => transaction with
-        {
-            Changes = [.. transaction.Changes.Where(change => paths.Contains(change.Path) || paths.Contains(change.Path[..change.Path.LastIndexOf('/')]))],
-        });
+        return _cluster.Server.Witness.Transactions.Select(transaction =>
+            transaction with
+            {
+                Changes =
+                [
+                    .. transaction.Changes.Where(change =>
+                        paths.Contains(change.Path) || paths.Contains(change.Path[..change.Path.LastIndexOf('/')])
+                    ),
+                ],
+            }
+        );
     }
 
     private async Task WorkAsync(int turns)
     {
         for (int i = 0; i < turns; i++)
         {
-            TimeSpan wait = _random.Next(4) switch { 0 => TimeSpan.Zero, 1 => Between(20, 500), _ => Between(1_000, 6_000) };
+            TimeSpan wait = _random.Next(4) switch
+            {
+                0 => TimeSpan.Zero,
+                1 => Between(20, 500),
+                _ => Between(1_000, 6_000),
+            };
             TimeSpan? patience = _random.Next(10) == 0 ? Between(0, 300) : null;
-            Held held = await _client.AcquireAsync(NextPrize(), Between(500, 4_000), wait, patience, insists: _random.Next(5) == 0).ConfigureAwait(false);
+            Held held = await _client
+                .AcquireAsync(NextPrize(), Between(500, 4_000), wait, patience, insists: _random.Next(5) == 0)
+                .ConfigureAwait(false);
             if (held.Operation.Outcome == CallOutcome.Done)
             {
                 await HoldAsync(held).ConfigureAwait(false);
@@ -142,9 +169,11 @@ internal sealed class LeasePlay : IPlay
         LockOperation grant = held.Operation;
         (FencedStore Store, ImmutableList<long> Content)[] read =
         [
-            .. held.Prize.Locks.Where(one => !one.Shared)
+            .. held
+                .Prize.Locks.Where(one => !one.Shared)
                 .Select(one => (_stores[one.Name], _stores[one.Name].Read(grant.Token)))
-                .Where(one => one.Item2 is not null).Select(one => (one.Item1, one.Item2!)),
+                .Where(one => one.Item2 is not null)
+                .Select(one => (one.Item1, one.Item2!)),
         ];
         bool releases = true;
         switch (_random.Next(20))

@@ -28,7 +28,10 @@ internal sealed class OncePlay : IPlay
     {
         (_cluster, _random) = (cluster, cluster.Random);
         _client = new CommandClient(cluster, "once");
-        _keys = [.. Enumerable.Range(0, _random.Next(1, 3)).Select(number => string.Create(CultureInfo.InvariantCulture, $"value-{number}"))];
+        _keys =
+        [
+            .. Enumerable.Range(0, _random.Next(1, 3)).Select(number => string.Create(CultureInfo.InvariantCulture, $"value-{number}")),
+        ];
     }
 
     public Task RunAsync() => Task.WhenAll(Enumerable.Range(0, _random.Next(2, 12)).Select(_ => WorkAsync(_random.Next(5, 40))));
@@ -62,16 +65,28 @@ internal sealed class OncePlay : IPlay
         TimeSpan wait = _random.Next(4) == 0 ? TimeSpan.Zero : _client.Between(100, 4_000);
         using CancellationTokenSource patience = _client.Patience(12, 300);
         TimeSpan invoked = _client.Now;
-        Answer<OnceResult> answer = await _client.AskAsync(
-            isKeyed: _random.Next(4) == 0,
-            async (service, request, aborted) =>
-            {
-                var options = new AcquireOptions { Owner = "", Ttl = ttl, Wait = wait, Key = request };
-                OnceResult result = await service.Once.GetAsync(key, options, aborted).ConfigureAwait(false);
-                return new Answer<OnceResult>(result is OnceResult.Reader or OnceResult.Loader ? Answer<bool>.Ok : Answer<bool>.Held, result);
-            },
-            wait,
-            patience.Token).ConfigureAwait(false);
+        Answer<OnceResult> answer = await _client
+            .AskAsync(
+                isKeyed: _random.Next(4) == 0,
+                async (service, request, aborted) =>
+                {
+                    var options = new AcquireOptions
+                    {
+                        Owner = "",
+                        Ttl = ttl,
+                        Wait = wait,
+                        Key = request,
+                    };
+                    OnceResult result = await service.Once.GetAsync(key, options, aborted).ConfigureAwait(false);
+                    return new Answer<OnceResult>(
+                        result is OnceResult.Reader or OnceResult.Loader ? Answer<bool>.Ok : Answer<bool>.Held,
+                        result
+                    );
+                },
+                wait,
+                patience.Token
+            )
+            .ConfigureAwait(false);
         if (answer.Value is OnceResult.Reader reader)
         {
             _reads.Add(new ValueRead(key, Encoding.ASCII.GetString(reader.Json.Span), invoked, _client.Now));
@@ -81,7 +96,11 @@ internal sealed class OncePlay : IPlay
         {
             var turn = new LoaderTurn
             {
-                Key = key, Token = grant.FencingToken, Invoked = invoked, Granted = _client.Now, Until = invoked + Certain(grant.Waited + grant.Ttl),
+                Key = key,
+                Token = grant.FencingToken,
+                Invoked = invoked,
+                Granted = _client.Now,
+                Until = invoked + Certain(grant.Waited + grant.Ttl),
             };
             await LoadAsync(turn, grant).ConfigureAwait(false);
         }
@@ -98,8 +117,14 @@ internal sealed class OncePlay : IPlay
                 return;
             case 1:
                 _turns.Add(turn with { Until = Earlier(turn.Until) });
-                await _client.AskAsync(isKeyed: false, async (service, _, _) => new Answer<bool>(
-                    Answer<bool>.Ok, await service.Once.ReleaseAsync(turn.Key, grant.LeaseId, null).ConfigureAwait(false))).ConfigureAwait(false);
+                await _client
+                    .AskAsync(isKeyed: false, async (service, _, _) =>
+                        new Answer<bool>(
+                            Answer<bool>.Ok,
+                            await service.Once.ReleaseAsync(turn.Key, grant.LeaseId, null).ConfigureAwait(false)
+                        )
+                    )
+                    .ConfigureAwait(false);
                 return;
             case 2:
                 // It is too slow, or nearly.
@@ -109,8 +134,14 @@ internal sealed class OncePlay : IPlay
             case 3:
                 await _client.PauseAsync(0, 300).ConfigureAwait(false);
                 TimeSpan sent = _client.Now;
-                Answer<bool> renewed = await _client.AskAsync(isKeyed: false, async (service, _, aborted) => new Answer<bool>(
-                    await service.Once.RenewAsync(turn.Key, grant.LeaseId, null, null, aborted).ConfigureAwait(false) is null ? Answer<bool>.Ended : Answer<bool>.Ok))
+                Answer<bool> renewed = await _client
+                    .AskAsync(isKeyed: false, async (service, _, aborted) =>
+                        new Answer<bool>(
+                            await service.Once.RenewAsync(turn.Key, grant.LeaseId, null, null, aborted).ConfigureAwait(false) is null
+                                ? Answer<bool>.Ended
+                                : Answer<bool>.Ok
+                        )
+                    )
                     .ConfigureAwait(false);
                 turn = renewed.Outcome == CallOutcome.Done ? turn with { Until = sent + Certain(grant.Ttl) } : turn;
                 break;
@@ -131,10 +162,17 @@ internal sealed class OncePlay : IPlay
             PublishInvoked = _client.Now,
             Keep = _client.Between(1, 6_000),
         };
-        Answer<bool> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) => new Answer<bool>(
-            await service.Once.PublishAsync(turn.Key, grant.LeaseId, Encoding.ASCII.GetBytes(turn.Value), turn.Keep, request, aborted).ConfigureAwait(false)
-                ? Answer<bool>.Ok
-                : Answer<bool>.Ended)).ConfigureAwait(false);
+        Answer<bool> answer = await _client
+            .AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
+                new Answer<bool>(
+                    await service
+                        .Once.PublishAsync(turn.Key, grant.LeaseId, Encoding.ASCII.GetBytes(turn.Value), turn.Keep, request, aborted)
+                        .ConfigureAwait(false)
+                        ? Answer<bool>.Ok
+                        : Answer<bool>.Ended
+                )
+            )
+            .ConfigureAwait(false);
         _turns.Add(turn with { Outcome = answer.Outcome, PublishCompleted = _client.Now });
         _cluster.Tell("client", _turns[^1].ToString());
     }
@@ -142,11 +180,13 @@ internal sealed class OncePlay : IPlay
     private async Task RemoveAsync(string key)
     {
         TimeSpan invoked = _client.Now;
-        Answer<bool> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
-        {
-            await service.Once.RemoveAsync(key, new ForceReleaseOptions { Caller = "", Key = request }, aborted).ConfigureAwait(false);
-            return new Answer<bool>(Answer<bool>.Ok);
-        }).ConfigureAwait(false);
+        Answer<bool> answer = await _client
+            .AskAsync(isKeyed: _random.Next(2) == 0, async (service, request, aborted) =>
+            {
+                await service.Once.RemoveAsync(key, new ForceReleaseOptions { Caller = "", Key = request }, aborted).ConfigureAwait(false);
+                return new Answer<bool>(Answer<bool>.Ok);
+            })
+            .ConfigureAwait(false);
         // It takes several steps: some may have been done even if it was refused.
         _removals.Add(new ValueRemoval(key, invoked, answer.Outcome == CallOutcome.Done ? _client.Now : null));
         _cluster.Tell("client", _removals[^1].ToString());

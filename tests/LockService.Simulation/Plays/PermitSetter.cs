@@ -33,8 +33,7 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
             do
             {
                 await SetAsync(name).ConfigureAwait(false);
-            }
-            while (_changes[^1].Version is null);
+            } while (_changes[^1].Version is null);
         }
     }
 
@@ -65,7 +64,14 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
     {
         int limit = _random.Next(1, Most + 1);
         string[]? members = name.StartsWith("pool", StringComparison.Ordinal)
-            ? [.. Enumerable.Range(0, 2 * Most).OrderBy(_ => _random.Next()).Take(limit).Select(number => string.Create(CultureInfo.InvariantCulture, $"m{number}"))]
+            ?
+            [
+                .. Enumerable
+                    .Range(0, 2 * Most)
+                    .OrderBy(_ => _random.Next())
+                    .Take(limit)
+                    .Select(number => string.Create(CultureInfo.InvariantCulture, $"m{number}")),
+            ]
             : null;
         string key = string.Create(CultureInfo.InvariantCulture, $"set-{++_keys}");
         TimeSpan invoked = history.Now;
@@ -81,34 +87,57 @@ internal sealed class PermitSetter(Cluster cluster, LockHistory history, IReadOn
         _changes.Add(new PermitChange(name, invoked, limit, members, answer.Value?.Version));
         cluster.Tell("client", $"{_changes[^1]} {string.Join('+', members ?? [])}");
 
-        Task<Answer<SemaphoreState?>> AskAsync(bool repeats) => cluster.Caller.AskAsync(
-            instance,
-            async (service, aborted) => new Answer<SemaphoreState?>(Answer<SemaphoreState?>.Ok, await service.Semaphores.SetAsync(
-                name, new SemaphoreSettings(limit, members), StateCondition.None, Caller.Key("set", key), aborted).ConfigureAwait(false)),
-            repeats: repeats);
+        Task<Answer<SemaphoreState?>> AskAsync(bool repeats) =>
+            cluster.Caller.AskAsync(
+                instance,
+                async (service, aborted) =>
+                    new Answer<SemaphoreState?>(
+                        Answer<SemaphoreState?>.Ok,
+                        await service
+                            .Semaphores.SetAsync(
+                                name,
+                                new SemaphoreSettings(limit, members),
+                                StateCondition.None,
+                                Caller.Key("set", key),
+                                aborted
+                            )
+                            .ConfigureAwait(false)
+                    ),
+                repeats: repeats
+            );
     }
 
     /// <summary>Remembers who is first in line, and for how long there has been enough for it.</summary>
     private async Task LookAsync(string name)
     {
         TimeSpan invoked = history.Now;
-        Answer<SemaphoreState?> answer = await cluster.Caller.AskAsync(
-            _random.Next(cluster.Instances.Length),
-            async (service, aborted) => new Answer<SemaphoreState?>(
-                Answer<SemaphoreState?>.Ok, await service.Semaphores.GetAsync(name, aborted).ConfigureAwait(false))).ConfigureAwait(false);
+        Answer<SemaphoreState?> answer = await cluster
+            .Caller.AskAsync(_random.Next(cluster.Instances.Length), async (service, aborted) =>
+                new Answer<SemaphoreState?>(
+                    Answer<SemaphoreState?>.Ok,
+                    await service.Semaphores.GetAsync(name, aborted).ConfigureAwait(false)
+                )
+            )
+            .ConfigureAwait(false);
         if (answer.Value is not { Waiters: [var first, ..] } state || first.Permits > state.Available)
         {
             _seen.Remove(name);
         }
-        else if (!_seen.TryGetValue(name, out (string Waiter, long? Version, TimeSpan Since) before) || (before.Waiter, before.Version) != (first.Owner, state.Version))
+        else if (
+            !_seen.TryGetValue(name, out (string Waiter, long? Version, TimeSpan Since) before)
+            || (before.Waiter, before.Version) != (first.Owner, state.Version)
+        )
         {
             _seen[name] = (first.Owner, state.Version, history.Now);
         }
         else if (invoked - before.Since > s_idle)
         {
-            _idle.Add($"{first.Owner} waits for {first.Permits} permits of {name} from {before.Since.TotalMilliseconds:F1} to {invoked.TotalMilliseconds:F1} ms, although {state.Available} are free.");
+            _idle.Add(
+                $"{first.Owner} waits for {first.Permits} permits of {name} from {before.Since.TotalMilliseconds:F1} to {invoked.TotalMilliseconds:F1} ms, although {state.Available} are free."
+            );
         }
     }
 
-    private Task PauseAsync(int leastMs, int mostMs) => Task.Delay(TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs)), cluster.Outside.Clock);
+    private Task PauseAsync(int leastMs, int mostMs) =>
+        Task.Delay(TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs)), cluster.Outside.Clock);
 }

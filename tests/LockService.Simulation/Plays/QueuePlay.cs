@@ -35,15 +35,22 @@ internal sealed class QueuePlay : IPlay
     {
         // A dead letter would be left when everything else is done.
         var endless = new QueueSettings { MaxDeliveries = 0 };
-        while (!(await AskAsync(isKeyed: false, async (service, _, aborted) => await service.Queues.SetAsync(Name, endless, StateCondition.None, null, aborted).ConfigureAwait(false) is not null)
-            .ConfigureAwait(false)).Value)
+        while (
+            !(
+                await AskAsync(isKeyed: false, async (service, _, aborted) =>
+                        await service.Queues.SetAsync(Name, endless, StateCondition.None, null, aborted).ConfigureAwait(false) is not null
+                    )
+                    .ConfigureAwait(false)
+            ).Value
+        )
         {
             await PauseAsync(100, 200).ConfigureAwait(false);
         }
 
         int producers = _producers = _random.Next(1, 4);
         Task[] consumers = [.. Enumerable.Range(0, _random.Next(1, 6)).Select(_ => ConsumeAsync())];
-        await Task.WhenAll(Enumerable.Range(0, producers).Select(producer => ProduceAsync(producer, _random.Next(5, 40)))).ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, producers).Select(producer => ProduceAsync(producer, _random.Next(5, 40))))
+            .ConfigureAwait(false);
         while (await LengthAsync().ConfigureAwait(false) != 0)
         {
             await PauseAsync(200, 400).ConfigureAwait(false);
@@ -62,21 +69,31 @@ internal sealed class QueuePlay : IPlay
         }
     }
 
-    public IEnumerable<CheckReport> Check(FaultTimes faults) => [new CheckReport("queue", _checker.Violations(), new Dictionary<string, double>())];
+    public IEnumerable<CheckReport> Check(FaultTimes faults) =>
+        [new CheckReport("queue", _checker.Violations(), new Dictionary<string, double>())];
 
     private async Task ProduceAsync(int producer, int turns)
     {
         for (int i = 0; i < turns; i++)
         {
             int priority = _random.Next(3) == 0 ? 5 : 0;
-            string[] bodies = [.. Enumerable.Range(0, _random.Next(1, 4)).Select(part => string.Create(CultureInfo.InvariantCulture, $"{producer}/{i}/{part}"))];
+            string[] bodies =
+            [
+                .. Enumerable
+                    .Range(0, _random.Next(1, 4))
+                    .Select(part => string.Create(CultureInfo.InvariantCulture, $"{producer}/{i}/{part}")),
+            ];
             string? group = _random.Next(2) == 0 ? $"group {_random.Next(3)}" : null;
             Answer<bool> answer = await AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
-            {
-                NewMessage[] messages = [.. bodies.Select(body => new NewMessage(Encoding.ASCII.GetBytes(body)) { Priority = priority, GroupId = group })];
-                await service.Queues.EnqueueAsync(Name, messages, key, aborted).ConfigureAwait(false);
-                return true;
-            }).ConfigureAwait(false);
+                {
+                    NewMessage[] messages =
+                    [
+                        .. bodies.Select(body => new NewMessage(Encoding.ASCII.GetBytes(body)) { Priority = priority, GroupId = group }),
+                    ];
+                    await service.Queues.EnqueueAsync(Name, messages, key, aborted).ConfigureAwait(false);
+                    return true;
+                })
+                .ConfigureAwait(false);
             _cluster.Tell("client", $"enqueue of {bodies[0]} and others: {answer.Status}");
             switch (answer.Outcome)
             {
@@ -121,16 +138,20 @@ internal sealed class QueuePlay : IPlay
             answer = await AskAsync(repeats: true).ConfigureAwait(false);
         }
 
-        Task<Answer<IReadOnlyList<LeasedMessage>>> AskAsync(bool repeats) => _cluster.Caller.AskAsync(
-            instance++,
-            async (service, aborted) =>
-            {
-                KeyedRequest? request = key is null ? null : Caller.Key("dequeue", key);
-                return new Answer<IReadOnlyList<LeasedMessage>>(
-                    Answer<bool>.Ok, await service.Queues.DequeueAsync(Name, max, wait, _lease, request, aborted).ConfigureAwait(false));
-            },
-            wait,
-            repeats: repeats);
+        Task<Answer<IReadOnlyList<LeasedMessage>>> AskAsync(bool repeats) =>
+            _cluster.Caller.AskAsync(
+                instance++,
+                async (service, aborted) =>
+                {
+                    KeyedRequest? request = key is null ? null : Caller.Key("dequeue", key);
+                    return new Answer<IReadOnlyList<LeasedMessage>>(
+                        Answer<bool>.Ok,
+                        await service.Queues.DequeueAsync(Name, max, wait, _lease, request, aborted).ConfigureAwait(false)
+                    );
+                },
+                wait,
+                repeats: repeats
+            );
 
         if (answer.Outcome == CallOutcome.Unknown)
         {
@@ -150,7 +171,9 @@ internal sealed class QueuePlay : IPlay
         }
 
         (LeasedMessage, QueueChecker.Delivery)[] taken =
-            [.. messages.Select(message => (message, _checker.Delivered(Body(message), first, Certain(_lease), message.DeliveryCount)))];
+        [
+            .. messages.Select(message => (message, _checker.Delivered(Body(message), first, Certain(_lease), message.DeliveryCount))),
+        ];
         foreach ((LeasedMessage message, QueueChecker.Delivery delivery) in taken)
         {
             // A repetition has begun the lease anew.
@@ -175,7 +198,9 @@ internal sealed class QueuePlay : IPlay
             case 2 or 3:
                 long sentAt = _checker.Now;
                 Answer<bool> extended = await ChangeAsync(message, isKeyed: false, (service, leases, key, aborted) =>
-                    service.Queues.ExtendAsync(Name, leases, 2 * _lease, key, aborted)).ConfigureAwait(false);
+                        service.Queues.ExtendAsync(Name, leases, 2 * _lease, key, aborted)
+                    )
+                    .ConfigureAwait(false);
                 if (extended.Outcome == CallOutcome.Done)
                 {
                     _checker.Extended(delivery, sentAt, Certain(2 * _lease));
@@ -186,7 +211,9 @@ internal sealed class QueuePlay : IPlay
                 _checker.LettingGo(delivery);
                 var delay = TimeSpan.FromMilliseconds(_random.Next(2) * 100);
                 await ChangeAsync(message, isKeyed: false, (service, leases, key, aborted) =>
-                    service.Queues.NackAsync(Name, leases, delay, key, aborted, "it failed")).ConfigureAwait(false);
+                        service.Queues.NackAsync(Name, leases, delay, key, aborted, "it failed")
+                    )
+                    .ConfigureAwait(false);
                 return;
             default:
                 await PauseAsync(0, 30).ConfigureAwait(false);
@@ -200,7 +227,9 @@ internal sealed class QueuePlay : IPlay
     {
         _checker.LettingGo(delivery);
         Answer<bool> answer = await ChangeAsync(message, isKeyed: _random.Next(2) == 0, (service, leases, key, aborted) =>
-            service.Queues.AckAsync(Name, leases, key, aborted)).ConfigureAwait(false);
+                service.Queues.AckAsync(Name, leases, key, aborted)
+            )
+            .ConfigureAwait(false);
         _cluster.Tell("client", $"acknowledgement of {Body(message)}: {answer.Status}");
         switch (answer)
         {
@@ -217,8 +246,13 @@ internal sealed class QueuePlay : IPlay
     }
 
     private Task<Answer<bool>> ChangeAsync(
-        LeasedMessage message, bool isKeyed, Func<Coordination, IReadOnlyList<string>, KeyedRequest?, CancellationToken, Task<IReadOnlyList<string>>> change) =>
-        AskAsync(isKeyed, async (service, key, aborted) => (await change(service, [message.LeaseId], key, aborted).ConfigureAwait(false)).Count == 0);
+        LeasedMessage message,
+        bool isKeyed,
+        Func<Coordination, IReadOnlyList<string>, KeyedRequest?, CancellationToken, Task<IReadOnlyList<string>>> change
+    ) =>
+        AskAsync(isKeyed, async (service, key, aborted) =>
+            (await change(service, [message.LeaseId], key, aborted).ConfigureAwait(false)).Count == 0
+        );
 
     /// <summary>Sends a command; under a key again through the other instances until it is settled.</summary>
     private async Task<Answer<bool>> AskAsync(bool isKeyed, Func<Coordination, KeyedRequest?, CancellationToken, Task<bool>> call)
@@ -243,23 +277,33 @@ internal sealed class QueuePlay : IPlay
 
         return answer;
 
-        Task<Answer<bool>> SendAsync(bool repeats) => _cluster.Caller.AskAsync(
-            instance++,
-            async (service, aborted) => await call(service, key is null ? null : Caller.Key("queue", key), aborted).ConfigureAwait(false)
-                ? new Answer<bool>(Answer<bool>.Ok, true)
-                : new Answer<bool>(Answer<bool>.Ended),
-            repeats: repeats);
+        Task<Answer<bool>> SendAsync(bool repeats) =>
+            _cluster.Caller.AskAsync(
+                instance++,
+                async (service, aborted) =>
+                    await call(service, key is null ? null : Caller.Key("queue", key), aborted).ConfigureAwait(false)
+                        ? new Answer<bool>(Answer<bool>.Ok, true)
+                        : new Answer<bool>(Answer<bool>.Ended),
+                repeats: repeats
+            );
     }
 
     /// <returns>Messages that are not acknowledged; null if nobody could tell.</returns>
     private async Task<long?> LengthAsync()
     {
-        Answer<long?> answer = await _cluster.Caller.AskAsync(
-            _random.Next(_cluster.Instances.Length),
-            async (service, aborted) => new Answer<long?>(
-                Answer<long?>.Ok,
-                await service.Queues.GetAsync(Name, aborted).ConfigureAwait(false) is { } state ? state.Ready + state.Delayed + state.Leased + state.DeadLettered : 0),
-            repeats: true).ConfigureAwait(false);
+        Answer<long?> answer = await _cluster
+            .Caller.AskAsync(
+                _random.Next(_cluster.Instances.Length),
+                async (service, aborted) =>
+                    new Answer<long?>(
+                        Answer<long?>.Ok,
+                        await service.Queues.GetAsync(Name, aborted).ConfigureAwait(false) is { } state
+                            ? state.Ready + state.Delayed + state.Leased + state.DeadLettered
+                            : 0
+                    ),
+                repeats: true
+            )
+            .ConfigureAwait(false);
         return answer.Value;
     }
 
@@ -270,5 +314,6 @@ internal sealed class QueuePlay : IPlay
 
     private static string Body(LeasedMessage message) => Encoding.ASCII.GetString(message.Body.Span);
 
-    private Task PauseAsync(int leastMs, int mostMs) => Task.Delay(TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs)), _cluster.Outside.Clock);
+    private Task PauseAsync(int leastMs, int mostMs) =>
+        Task.Delay(TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs)), _cluster.Outside.Clock);
 }

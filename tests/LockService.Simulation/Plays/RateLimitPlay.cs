@@ -35,9 +35,18 @@ internal sealed class RateLimitPlay : IPlay
         _isCrowded = _random.Next(2) == 0;
         _limits =
         [
-            .. Enumerable.Range(0, _random.Next(1, 4)).Select(number => (
-                string.Create(CultureInfo.InvariantCulture, $"limit-{number}"),
-                new RateLimitTerms(_random.Next(1, 50), TimeSpan.FromMilliseconds(_random.Next(100, 3_000)), _random.Next(4) == 0 ? null : _random.Next(1, _isCrowded ? 4 : 20)))),
+            .. Enumerable
+                .Range(0, _random.Next(1, 4))
+                .Select(number =>
+                    (
+                        string.Create(CultureInfo.InvariantCulture, $"limit-{number}"),
+                        new RateLimitTerms(
+                            _random.Next(1, 50),
+                            TimeSpan.FromMilliseconds(_random.Next(100, 3_000)),
+                            _random.Next(4) == 0 ? null : _random.Next(1, _isCrowded ? 4 : 20)
+                        )
+                    )
+                ),
         ];
     }
 
@@ -47,22 +56,33 @@ internal sealed class RateLimitPlay : IPlay
 
     public IEnumerable<CheckReport> Check(FaultTimes faults) =>
         from limit in _limits
-        let grants = _grants.Where(grant => grant.Name == limit.Name).Select(grant => new RateLimitGrant(
-            grant.IsVague || faults.Touch(grant.Invoked, grant.Completed) || grant.Completed - s_calm < grant.Invoked ? grant.Invoked : grant.Completed - s_calm,
-            grant.Completed,
-            grant.Cost)).ToArray()
+        let grants = _grants
+            .Where(grant => grant.Name == limit.Name)
+            .Select(grant => new RateLimitGrant(
+                grant.IsVague || faults.Touch(grant.Invoked, grant.Completed) || grant.Completed - s_calm < grant.Invoked
+                    ? grant.Invoked
+                    : grant.Completed - s_calm,
+                grant.Completed,
+                grant.Cost
+            ))
+            .ToArray()
         from span in BetweenRemovals(limit.Name)
         select RateLimitChecker.Check(
             [.. grants.Where(grant => grant.Earliest >= span.From && grant.Latest <= span.To)],
             limit.Terms,
             _cluster.Drift,
-            faults.Count == 0 && _cluster.Drift == 0 ? s_calm : s_apart);
+            faults.Count == 0 && _cluster.Drift == 0 ? s_calm : s_apart
+        );
 
     /// <summary>A removal forgets what was granted before it, at some moment between its request and its answer.</summary>
     private IEnumerable<(TimeSpan From, TimeSpan To)> BetweenRemovals(string limit)
     {
         TimeSpan from = TimeSpan.Zero;
-        foreach ((_, TimeSpan invoked, TimeSpan completed) in _removals.Where(removal => removal.Name == limit).OrderBy(removal => removal.Invoked))
+        foreach (
+            (_, TimeSpan invoked, TimeSpan completed) in _removals
+                .Where(removal => removal.Name == limit)
+                .OrderBy(removal => removal.Invoked)
+        )
         {
             yield return (from, invoked);
             from = completed + s_news > from ? completed + s_news : from;
@@ -80,17 +100,26 @@ internal sealed class RateLimitPlay : IPlay
             (string Name, TakeOptions Options)[] wanted = [.. Wanted().Select(limit => (limit.Name, OptionsOf(limit.Terms, wait)))];
             bool isKeyed = _random.Next(4) == 0;
             TimeSpan invoked = _client.Now;
-            Answer<bool> answer = await _client.AskAsync(
-                isKeyed,
-                async (service, key, aborted) =>
-                {
-                    IReadOnlyList<TakeResult> results = wanted.Length > 1
-                        ? await service.RateLimits.TakeAllAsync(wanted, key, aborted).ConfigureAwait(false)
-                        : [await service.RateLimits.TakeAsync(wanted[0].Name, wanted[0].Options, key, aborted).ConfigureAwait(false)];
-                    return new Answer<bool>(results.All(result => result.IsAllowed) ? Answer<bool>.Ok : Answer<bool>.TooMany);
-                },
-                wait,
-                patience.Token).ConfigureAwait(false);
+            Answer<bool> answer = await _client
+                .AskAsync(
+                    isKeyed,
+                    async (service, key, aborted) =>
+                    {
+                        IReadOnlyList<TakeResult> results =
+                            wanted.Length > 1
+                                ? await service.RateLimits.TakeAllAsync(wanted, key, aborted).ConfigureAwait(false)
+                                :
+                                [
+                                    await service
+                                        .RateLimits.TakeAsync(wanted[0].Name, wanted[0].Options, key, aborted)
+                                        .ConfigureAwait(false),
+                                ];
+                        return new Answer<bool>(results.All(result => result.IsAllowed) ? Answer<bool>.Ok : Answer<bool>.TooMany);
+                    },
+                    wait,
+                    patience.Token
+                )
+                .ConfigureAwait(false);
             foreach ((string name, TakeOptions options) in wanted)
             {
                 _cluster.Tell("client", $"take {options.Cost} from {name}, wait {wait.TotalMilliseconds} ms: {answer.Status}");
@@ -108,9 +137,11 @@ internal sealed class RateLimitPlay : IPlay
     private async Task RemoveAsync(string name)
     {
         TimeSpan invoked = _client.Now;
-        Answer<bool> answer = await _client.AskAsync(
-            isKeyed: false,
-            async (service, key, aborted) => new Answer<bool>(Answer<bool>.Ok, await service.RateLimits.RemoveAsync(name, key, aborted).ConfigureAwait(false))).ConfigureAwait(false);
+        Answer<bool> answer = await _client
+            .AskAsync(isKeyed: false, async (service, key, aborted) =>
+                new Answer<bool>(Answer<bool>.Ok, await service.RateLimits.RemoveAsync(name, key, aborted).ConfigureAwait(false))
+            )
+            .ConfigureAwait(false);
         if (answer.Outcome != CallOutcome.Refused)
         {
             _removals.Add((name, invoked, answer.Outcome == CallOutcome.Done ? _client.Now : TimeSpan.MaxValue - s_news));
@@ -129,8 +160,13 @@ internal sealed class RateLimitPlay : IPlay
         }
     }
 
-    private TakeOptions OptionsOf(RateLimitTerms terms, TimeSpan wait) => new()
-    {
-        Limit = terms.Limit, Window = terms.Window, Burst = terms.Burst, Wait = wait, Cost = _random.Next(1, 1 + (int)Math.Min(3, terms.Burst ?? terms.Limit)),
-    };
+    private TakeOptions OptionsOf(RateLimitTerms terms, TimeSpan wait) =>
+        new()
+        {
+            Limit = terms.Limit,
+            Window = terms.Window,
+            Burst = terms.Burst,
+            Wait = wait,
+            Cost = _random.Next(1, 1 + (int)Math.Min(3, terms.Burst ?? terms.Limit)),
+        };
 }

@@ -38,12 +38,19 @@ internal sealed class ResultPlay : IPlay
         foreach (string queue in new[] { Work, Results })
         {
             // A dead letter would be left when everything else is done.
-            await _client.KnowAsync(async (service, aborted) =>
-                await service.Queues.SetAsync(queue, new QueueSettings { MaxDeliveries = 0 }, StateCondition.None, null, aborted).ConfigureAwait(false)).ConfigureAwait(false);
+            await _client
+                .KnowAsync(
+                    async (service, aborted) =>
+                        await service
+                            .Queues.SetAsync(queue, new QueueSettings { MaxDeliveries = 0 }, StateCondition.None, null, aborted)
+                            .ConfigureAwait(false)
+                )
+                .ConfigureAwait(false);
         }
 
         Task[] consumers = [.. Enumerable.Range(0, _random.Next(1, 6)).Select(_ => ConsumeAsync())];
-        await Task.WhenAll(Enumerable.Range(0, _random.Next(1, 4)).Select(producer => ProduceAsync(producer, _random.Next(5, 30)))).ConfigureAwait(false);
+        await Task.WhenAll(Enumerable.Range(0, _random.Next(1, 4)).Select(producer => ProduceAsync(producer, _random.Next(5, 30))))
+            .ConfigureAwait(false);
         while (await LengthAsync(Work).ConfigureAwait(false) != 0)
         {
             await _client.PauseAsync(200, 400).ConfigureAwait(false);
@@ -60,15 +67,22 @@ internal sealed class ResultPlay : IPlay
             await WorkAsync().ConfigureAwait(false);
         }
 
-        _counted = await _client.KnowAsync(async (service, aborted) =>
-            (await service.Counters.GetAsync(Counter, aborted).ConfigureAwait(false))?.Value ?? 0).ConfigureAwait(false);
+        _counted = await _client
+            .KnowAsync(async (service, aborted) => (await service.Counters.GetAsync(Counter, aborted).ConfigureAwait(false))?.Value ?? 0)
+            .ConfigureAwait(false);
         while (await LengthAsync(Results).ConfigureAwait(false) != 0)
         {
-            IReadOnlyList<LeasedMessage> some = await _client.KnowAsync((service, aborted) =>
-                service.Queues.DequeueAsync(Results, 100, TimeSpan.Zero, TimeSpan.FromMinutes(1), null, aborted)).ConfigureAwait(false);
+            IReadOnlyList<LeasedMessage> some = await _client
+                .KnowAsync(
+                    (service, aborted) => service.Queues.DequeueAsync(Results, 100, TimeSpan.Zero, TimeSpan.FromMinutes(1), null, aborted)
+                )
+                .ConfigureAwait(false);
             _results.AddRange(some.Select(Body));
-            await _client.KnowAsync((service, aborted) =>
-                service.Queues.AckAsync(Results, [.. some.Select(message => message.LeaseId)], null, aborted)).ConfigureAwait(false);
+            await _client
+                .KnowAsync(
+                    (service, aborted) => service.Queues.AckAsync(Results, [.. some.Select(message => message.LeaseId)], null, aborted)
+                )
+                .ConfigureAwait(false);
         }
     }
 
@@ -79,11 +93,17 @@ internal sealed class ResultPlay : IPlay
         for (int i = 0; i < turns; i++)
         {
             string body = string.Create(CultureInfo.InvariantCulture, $"{producer}/{i}");
-            _sent[body] = (await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
-            {
-                await service.Queues.EnqueueAsync(Work, [new NewMessage(Encoding.ASCII.GetBytes(body))], key, aborted).ConfigureAwait(false);
-                return new Answer<bool>(Answer<bool>.Ok);
-            }).ConfigureAwait(false)).Outcome;
+            _sent[body] = (
+                await _client
+                    .AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
+                    {
+                        await service
+                            .Queues.EnqueueAsync(Work, [new NewMessage(Encoding.ASCII.GetBytes(body))], key, aborted)
+                            .ConfigureAwait(false);
+                        return new Answer<bool>(Answer<bool>.Ok);
+                    })
+                    .ConfigureAwait(false)
+            ).Outcome;
             await _client.PauseAsync(0, 200).ConfigureAwait(false);
         }
     }
@@ -99,11 +119,19 @@ internal sealed class ResultPlay : IPlay
     private async Task WorkAsync()
     {
         TimeSpan lease = _client.Between(500, 3_000);
-        Answer<IReadOnlyList<LeasedMessage>> taken = await _client.AskAsync(
-            isKeyed: false,
-            async (service, _, aborted) => new Answer<IReadOnlyList<LeasedMessage>>(
-                Answer<bool>.Ok, await service.Queues.DequeueAsync(Work, _random.Next(1, 4), TimeSpan.FromMilliseconds(200), lease, null, aborted).ConfigureAwait(false)),
-            TimeSpan.FromMilliseconds(200)).ConfigureAwait(false);
+        Answer<IReadOnlyList<LeasedMessage>> taken = await _client
+            .AskAsync(
+                isKeyed: false,
+                async (service, _, aborted) =>
+                    new Answer<IReadOnlyList<LeasedMessage>>(
+                        Answer<bool>.Ok,
+                        await service
+                            .Queues.DequeueAsync(Work, _random.Next(1, 4), TimeSpan.FromMilliseconds(200), lease, null, aborted)
+                            .ConfigureAwait(false)
+                    ),
+                TimeSpan.FromMilliseconds(200)
+            )
+            .ConfigureAwait(false);
         if (taken.Value is not { Count: > 0 } messages)
         {
             await _client.PauseAsync(50, 300).ConfigureAwait(false);
@@ -111,13 +139,28 @@ internal sealed class ResultPlay : IPlay
         }
 
         string name = string.Create(CultureInfo.InvariantCulture, $"desk-{_random.Next(_locks)}");
-        Answer<AcquireResult> desk = await _client.AskAsync(
-            isKeyed: false,
-            async (service, _, aborted) => new Answer<AcquireResult>(
-                Answer<bool>.Ok,
-                await service.Locks.AcquireAsync(
-                    name, new AcquireOptions { Owner = "", Ttl = _client.Between(500, 2_000), Wait = TimeSpan.FromSeconds(2) }, aborted).ConfigureAwait(false)),
-            TimeSpan.FromSeconds(2)).ConfigureAwait(false);
+        Answer<AcquireResult> desk = await _client
+            .AskAsync(
+                isKeyed: false,
+                async (service, _, aborted) =>
+                    new Answer<AcquireResult>(
+                        Answer<bool>.Ok,
+                        await service
+                            .Locks.AcquireAsync(
+                                name,
+                                new AcquireOptions
+                                {
+                                    Owner = "",
+                                    Ttl = _client.Between(500, 2_000),
+                                    Wait = TimeSpan.FromSeconds(2),
+                                },
+                                aborted
+                            )
+                            .ConfigureAwait(false)
+                    ),
+                TimeSpan.FromSeconds(2)
+            )
+            .ConfigureAwait(false);
         if (desk.Value is AcquireResult.Granted(var grant))
         {
             await _client.PauseAsync(0, _random.Next(8) == 0 ? 3_000 : 50).ConfigureAwait(false);
@@ -135,22 +178,38 @@ internal sealed class ResultPlay : IPlay
             new TransactionOperation.Release(leaseId),
         ];
         _random.Shuffle(operations);
-        Answer<TransactionAnswer> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
-        {
-            TransactionAnswer done = await service.Transactions.RunAsync(
-                _random.Next(2) == 0 ? [new TransactionCondition.Lease(leaseId)] : [], operations, [], key, aborted).ConfigureAwait(false);
-            return new Answer<TransactionAnswer>(done is TransactionAnswer.Done ? Answer<bool>.Ok : Answer<bool>.Ended, done);
-        }).ConfigureAwait(false);
+        Answer<TransactionAnswer> answer = await _client
+            .AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
+            {
+                TransactionAnswer done = await service
+                    .Transactions.RunAsync(
+                        _random.Next(2) == 0 ? [new TransactionCondition.Lease(leaseId)] : [],
+                        operations,
+                        [],
+                        key,
+                        aborted
+                    )
+                    .ConfigureAwait(false);
+                return new Answer<TransactionAnswer>(done is TransactionAnswer.Done ? Answer<bool>.Ok : Answer<bool>.Ended, done);
+            })
+            .ConfigureAwait(false);
         _cluster.Tell("client", $"{string.Join(", ", messages.Select(Body))} at {desk}: {answer}");
     }
 
     /// <returns>Messages that are not acknowledged; null if nobody could tell.</returns>
-    private async Task<long?> LengthAsync(string queue) => (await _client.AskAsync(
-        isKeyed: false,
-        async (service, _, aborted) => new Answer<long?>(
-            Answer<bool>.Ok,
-            await service.Queues.GetAsync(queue, aborted).ConfigureAwait(false) is { } state ? state.Ready + state.Delayed + state.Leased + state.DeadLettered : 0))
-        .ConfigureAwait(false)).Value;
+    private async Task<long?> LengthAsync(string queue) =>
+        (
+            await _client
+                .AskAsync(isKeyed: false, async (service, _, aborted) =>
+                    new Answer<long?>(
+                        Answer<bool>.Ok,
+                        await service.Queues.GetAsync(queue, aborted).ConfigureAwait(false) is { } state
+                            ? state.Ready + state.Delayed + state.Leased + state.DeadLettered
+                            : 0
+                    )
+                )
+                .ConfigureAwait(false)
+        ).Value;
 
     private static string Body(LeasedMessage message) => Encoding.ASCII.GetString(message.Body.Span);
 }

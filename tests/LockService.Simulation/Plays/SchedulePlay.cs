@@ -23,20 +23,37 @@ internal sealed class SchedulePlay : IPlay
         _client = new CommandClient(cluster, "schedules");
     }
 
-    public Task RunAsync() => Task.WhenAll(Enumerable.Range(0, _random.Next(1, 4)).Select(number => WorkAsync(string.Create(CultureInfo.InvariantCulture, $"schedule-{number}"), _random.Next(10, 60))));
+    public Task RunAsync() =>
+        Task.WhenAll(
+            Enumerable
+                .Range(0, _random.Next(1, 4))
+                .Select(number => WorkAsync(string.Create(CultureInfo.InvariantCulture, $"schedule-{number}"), _random.Next(10, 60)))
+        );
 
     public async Task ConcludeAsync()
     {
         foreach ((string name, (ScheduleSettings settings, DateTimeOffset first)) in _set)
         {
-            ScheduleState state = await ReadAsync(async (service, aborted) => await service.Schedules.GetAsync(name, aborted).ConfigureAwait(false)).ConfigureAwait(false);
+            ScheduleState state = await ReadAsync(
+                    async (service, aborted) => await service.Schedules.GetAsync(name, aborted).ConfigureAwait(false)
+                )
+                .ConfigureAwait(false);
             DateTimeOffset readAt = _cluster.Outside.Clock.GetUtcNow();
             Page<SeenMessage>? messages = state.LastMessageId is null
                 ? null
-                : await ReadAsync((service, aborted) => service.Queues.Messages.ListAsync(name, MessageState.Ready, "", 1_000, aborted)).ConfigureAwait(false);
+                : await ReadAsync((service, aborted) => service.Queues.Messages.ListAsync(name, MessageState.Ready, "", 1_000, aborted))
+                    .ConfigureAwait(false);
             int count = messages?.Items.ToList().FindIndex(message => message.MessageId == state.LastMessageId) + 1 ?? 0;
-            _histories.Add(new ScheduleHistory(
-                first, settings.Times.Interval!.Value, settings.SkipsMissed, [.. messages?.Items.Take(count).Select(message => message.EnqueuedAt) ?? []], state.NextAt, readAt));
+            _histories.Add(
+                new ScheduleHistory(
+                    first,
+                    settings.Times.Interval!.Value,
+                    settings.SkipsMissed,
+                    [.. messages?.Items.Take(count).Select(message => message.EnqueuedAt) ?? []],
+                    state.NextAt,
+                    readAt
+                )
+            );
             _cluster.Tell("client", _histories[^1].ToString());
         }
     }
@@ -45,7 +62,12 @@ internal sealed class SchedulePlay : IPlay
 
     private async Task WorkAsync(string name, int turns)
     {
-        var settings = new ScheduleSettings(name, new NewMessage("1"u8.ToArray()), new ScheduleTimes { Interval = _client.Between(500, 6_000) }, SkipsMissed: _random.Next(3) == 0);
+        var settings = new ScheduleSettings(
+            name,
+            new NewMessage("1"u8.ToArray()),
+            new ScheduleTimes { Interval = _client.Between(500, 6_000) },
+            SkipsMissed: _random.Next(3) == 0
+        );
         Answer<ScheduleState> set = await SetAsync(name, settings).ConfigureAwait(false);
         if (set.Value is null)
         {
@@ -57,15 +79,24 @@ internal sealed class SchedulePlay : IPlay
         for (int i = 0; i < turns; i++)
         {
             await _client.PauseAsync(0, 2_000).ConfigureAwait(false);
-            _ = _random.Next(4) == 0
-                ? await SetAsync(name, settings).ConfigureAwait(false)
-                : await _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
-                    new Answer<ScheduleState>(Answer<bool>.Ok, await service.Schedules.GetAsync(name, aborted).ConfigureAwait(false))).ConfigureAwait(false);
+            _ =
+                _random.Next(4) == 0
+                    ? await SetAsync(name, settings).ConfigureAwait(false)
+                    : await _client
+                        .AskAsync(isKeyed: false, async (service, _, aborted) =>
+                            new Answer<ScheduleState>(
+                                Answer<bool>.Ok,
+                                await service.Schedules.GetAsync(name, aborted).ConfigureAwait(false)
+                            )
+                        )
+                        .ConfigureAwait(false);
         }
     }
 
-    private Task<Answer<ScheduleState>> SetAsync(string name, ScheduleSettings settings) => _client.AskAsync(isKeyed: true, async (service, key, aborted) =>
-        new Answer<ScheduleState>(Answer<bool>.Ok, await service.Schedules.SetAsync(name, settings, key, aborted).ConfigureAwait(false)));
+    private Task<Answer<ScheduleState>> SetAsync(string name, ScheduleSettings settings) =>
+        _client.AskAsync(isKeyed: true, async (service, key, aborted) =>
+            new Answer<ScheduleState>(Answer<bool>.Ok, await service.Schedules.SetAsync(name, settings, key, aborted).ConfigureAwait(false))
+        );
 
     /// <summary>Reads what must be there, until somebody answers.</summary>
     private async Task<T> ReadAsync<T>(Func<Coordination, CancellationToken, Task<T?>> read)
@@ -73,8 +104,11 @@ internal sealed class SchedulePlay : IPlay
     {
         while (true)
         {
-            Answer<T> answer = await _client.AskAsync(isKeyed: false, async (service, _, aborted) =>
-                new Answer<T>(Answer<bool>.Ok, await read(service, aborted).ConfigureAwait(false))).ConfigureAwait(false);
+            Answer<T> answer = await _client
+                .AskAsync(isKeyed: false, async (service, _, aborted) =>
+                    new Answer<T>(Answer<bool>.Ok, await read(service, aborted).ConfigureAwait(false))
+                )
+                .ConfigureAwait(false);
             if (answer.Value is { } value)
             {
                 return value;

@@ -29,13 +29,19 @@ internal sealed class TransferPlay : IPlay
         (_cluster, _random) = (cluster, cluster.Random);
         _client = new CommandClient(cluster, "transfer");
         _history = new CounterHistory(clock: cluster.Outside.Clock);
-        _accounts = [.. Enumerable.Range(0, _random.Next(2, 5)).Select(number => string.Create(CultureInfo.InvariantCulture, $"account-{number}"))];
+        _accounts =
+        [
+            .. Enumerable.Range(0, _random.Next(2, 5)).Select(number => string.Create(CultureInfo.InvariantCulture, $"account-{number}")),
+        ];
     }
 
     public async Task RunAsync()
     {
         TransactionOperation[] begin =
-            [new TransactionOperation.SetCounter(Counter, 0), .. _accounts.Select(account => new TransactionOperation.SetCounter(account, Beginning))];
+        [
+            new TransactionOperation.SetCounter(Counter, 0),
+            .. _accounts.Select(account => new TransactionOperation.SetCounter(account, Beginning)),
+        ];
         _hasBegun = (await RunAsync([], begin, isKeyed: true).ConfigureAwait(false)).Outcome == CallOutcome.Done;
         if (_hasBegun)
         {
@@ -47,8 +53,11 @@ internal sealed class TransferPlay : IPlay
     {
         if (_hasBegun)
         {
-            _last[Counter] = await _client.KnowAsync(async (service, aborted) =>
-                (await service.Counters.GetAsync(Counter, aborted).ConfigureAwait(false))?.Value ?? -1).ConfigureAwait(false);
+            _last[Counter] = await _client
+                .KnowAsync(
+                    async (service, aborted) => (await service.Counters.GetAsync(Counter, aborted).ConfigureAwait(false))?.Value ?? -1
+                )
+                .ConfigureAwait(false);
             await ReadAsync().ConfigureAwait(false);
         }
     }
@@ -66,7 +75,8 @@ internal sealed class TransferPlay : IPlay
                     await ReadAsync().ConfigureAwait(false);
                     break;
                 case 3:
-                    await ChangeAsync([], [], [.. _accounts.Select(account => new TransactionOperation.Read(ReadKind.Counter, account))]).ConfigureAwait(false);
+                    await ChangeAsync([], [], [.. _accounts.Select(account => new TransactionOperation.Read(ReadKind.Counter, account))])
+                        .ConfigureAwait(false);
                     break;
                 case 4:
                     await CountAsync().ConfigureAwait(false);
@@ -93,7 +103,8 @@ internal sealed class TransferPlay : IPlay
             [
                 new TransactionOperation.Increment(payer, new IncrementOptions { By = -amount, Min = 0 }),
                 new TransactionOperation.Increment(payee, new IncrementOptions { By = amount }),
-            ]);
+            ]
+        );
     }
 
     /// <summary>Does something, and counts it in the same transaction.</summary>
@@ -101,10 +112,19 @@ internal sealed class TransferPlay : IPlay
     {
         TimeSpan invoked = _history.Now;
         Answer<TransactionAnswer> answer = await RunAsync(
-            conditions, [.. operations, new TransactionOperation.Increment(Counter, new IncrementOptions())], isKeyed: _random.Next(2) == 0).ConfigureAwait(false);
+                conditions,
+                [.. operations, new TransactionOperation.Increment(Counter, new IncrementOptions())],
+                isKeyed: _random.Next(2) == 0
+            )
+            .ConfigureAwait(false);
         bool isRefused = answer.Outcome == CallOutcome.Refused || answer.Value is TransactionAnswer.Done { Succeeded: false };
         IReadOnlyList<OperationResult> results = answer.Value is TransactionAnswer.Done { Succeeded: true } done ? done.Results : [];
-        Record(invoked, isRead: false, isRefused ? CallOutcome.Refused : answer.Outcome, [.. results.TakeLast(1).Select(result => result.Value!.Value)]);
+        Record(
+            invoked,
+            isRead: false,
+            isRefused ? CallOutcome.Refused : answer.Outcome,
+            [.. results.TakeLast(1).Select(result => result.Value!.Value)]
+        );
         if (results.Count > 0)
         {
             Add(results[^1].Value!.Value, changes, operations, results);
@@ -115,11 +135,15 @@ internal sealed class TransferPlay : IPlay
     private async Task CountAsync()
     {
         TimeSpan invoked = _history.Now;
-        Answer<long> answer = await _client.AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
-        {
-            IncrementResult result = await service.Counters.IncrementAsync(Counter, new IncrementOptions { Key = key }, aborted).ConfigureAwait(false);
-            return new Answer<long>(Answer<long>.Ok, result.Value);
-        }).ConfigureAwait(false);
+        Answer<long> answer = await _client
+            .AskAsync(isKeyed: _random.Next(2) == 0, async (service, key, aborted) =>
+            {
+                IncrementResult result = await service
+                    .Counters.IncrementAsync(Counter, new IncrementOptions { Key = key }, aborted)
+                    .ConfigureAwait(false);
+                return new Answer<long>(Answer<long>.Ok, result.Value);
+            })
+            .ConfigureAwait(false);
         Record(invoked, isRead: false, answer.Outcome, answer.Outcome == CallOutcome.Done ? [answer.Value] : []);
         if (answer.Outcome == CallOutcome.Done)
         {
@@ -140,20 +164,28 @@ internal sealed class TransferPlay : IPlay
     }
 
     private Task<Answer<TransactionAnswer>> RunAsync(
-        IReadOnlyList<TransactionCondition> conditions, IReadOnlyList<TransactionOperation> operations, bool isKeyed) => _client.AskAsync(
-        isKeyed,
-        async (service, key, aborted) =>
+        IReadOnlyList<TransactionCondition> conditions,
+        IReadOnlyList<TransactionOperation> operations,
+        bool isKeyed
+    ) => _client.AskAsync(isKeyed, async (service, key, aborted) =>
         {
             TransactionAnswer answer = await service.Transactions.RunAsync(conditions, operations, [], key, aborted).ConfigureAwait(false);
             return new Answer<TransactionAnswer>(answer is TransactionAnswer.Done ? Answer<bool>.Ok : Answer<bool>.Held, answer);
         });
 
-    private void Add(long number, Dictionary<string, long>? changes, TransactionOperation[] operations, IReadOnlyList<OperationResult> results)
+    private void Add(
+        long number,
+        Dictionary<string, long>? changes,
+        TransactionOperation[] operations,
+        IReadOnlyList<OperationResult> results
+    )
     {
         var told = new Dictionary<string, long>();
         foreach ((TransactionOperation operation, OperationResult result) in operations.Zip(results))
         {
-            string account = operation is TransactionOperation.Increment increment ? increment.Name : ((TransactionOperation.Read)operation).Name;
+            string account = operation is TransactionOperation.Increment increment
+                ? increment.Name
+                : ((TransactionOperation.Read)operation).Name;
             told[account] = result.Value ?? -1;
         }
 
@@ -161,8 +193,16 @@ internal sealed class TransferPlay : IPlay
         _cluster.Tell("client", $"change {number} of {string.Join(", ", changes ?? [])}: {string.Join(", ", told)}");
     }
 
-    private void Record(TimeSpan invoked, bool isRead, CallOutcome outcome, long[] values) => _history.Add(new CounterOperation
-    {
-        Counter = Counter, IsRead = isRead, Invoked = invoked, Completed = _history.Now, Outcome = outcome, Values = values,
-    });
+    private void Record(TimeSpan invoked, bool isRead, CallOutcome outcome, long[] values) =>
+        _history.Add(
+            new CounterOperation
+            {
+                Counter = Counter,
+                IsRead = isRead,
+                Invoked = invoked,
+                Completed = _history.Now,
+                Outcome = outcome,
+                Values = values,
+            }
+        );
 }

@@ -15,15 +15,36 @@ internal static class Run
         string? journal = options.Seed is { } only ? options.Journal ?? NewJournal(only) : null;
         int workers = journal is null ? (int)Math.Min(Environment.ProcessorCount, options.Operations) : 1;
         long each = journal is null ? (options.Operations + workers - 1) / workers : 1;
-        Console.WriteLine(journal is null ? $"Simulation of {options.Operations} operations from seed {options.First}" : $"Everything that happens is written to {journal}");
-        Sums?[] sums = await Task.WhenAll(Enumerable.Range(0, workers).Select(worker =>
-            WorkAsync(Worker.ArgumentsFor((options.Seed ?? options.First) + worker, workers, each, options.UntilViolation, options.Play, journal ?? ""))));
+        Console.WriteLine(
+            journal is null
+                ? $"Simulation of {options.Operations} operations from seed {options.First}"
+                : $"Everything that happens is written to {journal}"
+        );
+        Sums?[] sums = await Task.WhenAll(
+            Enumerable
+                .Range(0, workers)
+                .Select(worker =>
+                    WorkAsync(
+                        Worker.ArgumentsFor(
+                            (options.Seed ?? options.First) + worker,
+                            workers,
+                            each,
+                            options.UntilViolation,
+                            options.Play,
+                            journal ?? ""
+                        )
+                    )
+                )
+        );
         Sums sum = sums.OfType<Sums>().Aggregate(new Sums(0, 0, 0, 0, TimeSpan.Zero), (one, other) => one + other);
         int died = sums.Count(one => one is null);
         TimeSpan took = TimeProvider.System.GetElapsedTime(start);
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{sum.Operations} operations and {sum.Faults} faults in {sum.Histories} histories that lasted {sum.Time.TotalHours:F1} h, within {took.TotalSeconds:F0} s: {sum.Histories / took.TotalMinutes:F0} histories a minute"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{sum.Operations} operations and {sum.Faults} faults in {sum.Histories} histories that lasted {sum.Time.TotalHours:F1} h, within {took.TotalSeconds:F0} s: {sum.Histories / took.TotalMinutes:F0} histories a minute"
+            )
+        );
         Console.WriteLine($"{sum.Histories - sum.Violated} passed, {sum.Violated + died} failed, 0 skipped");
         return sum.Violated + died == 0 ? 0 : 1;
     }

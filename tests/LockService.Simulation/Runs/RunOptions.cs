@@ -6,8 +6,7 @@ namespace LockService.Simulation.Runs;
 /// <summary>What a run is to do.</summary>
 internal sealed record RunOptions
 {
-    internal const string Usage =
-        """
+    internal const string Usage = """
         LockService.Simulation [--operations N] [--first S]   histories with the seeds S, S+1, ... until clients have made N requests,
                                [--until violation]            or until something is wrong
         LockService.Simulation --seed S [--journal FILE]      the history of one seed, with everything that happens in it
@@ -39,7 +38,8 @@ internal sealed record RunOptions
         var options = new RunOptions();
         for (int i = 0; i < arguments.Count; i += 2)
         {
-            string value = i + 1 < arguments.Count ? arguments[i + 1] : throw new ArgumentException($"{arguments[i]} needs a value.\n{Usage}");
+            string value =
+                i + 1 < arguments.Count ? arguments[i + 1] : throw new ArgumentException($"{arguments[i]} needs a value.\n{Usage}");
             options = arguments[i] switch
             {
                 "--operations" => options with { Operations = long.Parse(value, CultureInfo.InvariantCulture) },

@@ -28,9 +28,7 @@ internal sealed class Watchdog
     {
         lock (_gate)
         {
-            while (Monitor.Wait(_gate, s_patience))
-            {
-            }
+            while (Monitor.Wait(_gate, s_patience)) { }
 
             Console.WriteLine($"seed {_seed}: something loops, and no time passes.");
             Environment.Exit(1);

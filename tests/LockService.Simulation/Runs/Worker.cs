@@ -19,15 +19,15 @@ internal static class Worker
     /// <param name="play">What clients do; null for anything.</param>
     /// <param name="journal">Where to write everything that happens; empty for nowhere.</param>
     internal static string[] ArgumentsFor(int first, int step, long operations, bool untilViolation, PlayKind? play, string journal) =>
-    [
-        Argument,
-        first.ToString(CultureInfo.InvariantCulture),
-        step.ToString(CultureInfo.InvariantCulture),
-        operations.ToString(CultureInfo.InvariantCulture),
-        untilViolation.ToString(CultureInfo.InvariantCulture),
-        play?.ToString() ?? "",
-        journal,
-    ];
+        [
+            Argument,
+            first.ToString(CultureInfo.InvariantCulture),
+            step.ToString(CultureInfo.InvariantCulture),
+            operations.ToString(CultureInfo.InvariantCulture),
+            untilViolation.ToString(CultureInfo.InvariantCulture),
+            play?.ToString() ?? "",
+            journal,
+        ];
 
     internal static async Task<int> RunAsync(string[] arguments)
     {
@@ -77,17 +77,22 @@ internal sealed record Sums(long Histories, long Violated, long Operations, long
 {
     private const string Mark = "sums";
 
-    public static Sums operator +(Sums one, Sums other) => new(
-        one.Histories + other.Histories,
-        one.Violated + other.Violated,
-        one.Operations + other.Operations,
-        one.Faults + other.Faults,
-        one.Time + other.Time);
+    public static Sums operator +(Sums one, Sums other) =>
+        new(
+            one.Histories + other.Histories,
+            one.Violated + other.Violated,
+            one.Operations + other.Operations,
+            one.Faults + other.Faults,
+            one.Time + other.Time
+        );
 
     /// <returns>Null if it is another line.</returns>
-    internal static Sums? Parse(string line) => line.Split(' ') is [Mark, .. var numbers] && Array.ConvertAll(numbers, long.Parse) is [var histories, var violated, var operations, var faults, var ticks]
-        ? new Sums(histories, violated, operations, faults, new TimeSpan(ticks))
-        : null;
+    internal static Sums? Parse(string line) =>
+        line.Split(' ') is [Mark, .. var numbers]
+        && Array.ConvertAll(numbers, long.Parse) is [var histories, var violated, var operations, var faults, var ticks]
+            ? new Sums(histories, violated, operations, faults, new TimeSpan(ticks))
+            : null;
 
-    internal string ToLine() => string.Create(CultureInfo.InvariantCulture, $"{Mark} {Histories} {Violated} {Operations} {Faults} {Time.Ticks}");
+    internal string ToLine() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Mark} {Histories} {Violated} {Operations} {Faults} {Time.Ticks}");
 }

@@ -8,7 +8,10 @@ internal static class WorkerProcess
     /// <summary>How to start it. What it prints can be read.</summary>
     internal static ProcessStartInfo With(params IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo("dotnet", [typeof(WorkerProcess).Assembly.Location, .. arguments]) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("dotnet", [typeof(WorkerProcess).Assembly.Location, .. arguments])
+        {
+            RedirectStandardOutput = true,
+        };
         // One thread is all that may run histories; the runtime makes no more where it sees one processor.
         start.Environment["DOTNET_PROCESSOR_COUNT"] = "1";
         // Histories leave nothing behind: few collections of much garbage cost least. 64 MiB, in hexadecimal.

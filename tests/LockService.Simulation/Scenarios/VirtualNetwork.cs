@@ -32,7 +32,8 @@ internal sealed class VirtualNetwork(Agenda agenda)
     internal void CutBeforeForwarding(RequestKind kind) => _next = (kind, connection => connection.Break(loses: true));
 
     /// <summary>Cuts the connection while the answer to the next such request is under way.</summary>
-    internal void ResetInMidReply(RequestKind kind) => _next = (kind, connection => agenda.After(s_answered, () => connection.Break(loses: false)));
+    internal void ResetInMidReply(RequestKind kind) =>
+        _next = (kind, connection => agenda.After(s_answered, () => connection.Break(loses: false)));
 
     /// <summary>One of the three faults by its name.</summary>
     internal void Strike(string fault, RequestKind kind)
@@ -72,7 +73,13 @@ internal sealed class VirtualNetwork(Agenda agenda)
     /// <param name="arrived">Takes frames, and null at the end of the connection.</param>
     /// <param name="asked">Is told of all that reaches the server.</param>
     /// <param name="answered">Is told of all that comes back.</param>
-    internal Connection Connect(SimulatedServer server, Machine client, Action<byte[]?> arrived, Action<byte[]?> asked, Action<byte[]?> answered)
+    internal Connection Connect(
+        SimulatedServer server,
+        Machine client,
+        Action<byte[]?> arrived,
+        Action<byte[]?> asked,
+        Action<byte[]?> answered
+    )
     {
         Connection? connection = null;
         connection = new Connection(agenda, server, client, () => Latency, arrived)
@@ -98,7 +105,11 @@ internal sealed class VirtualNetwork(Agenda agenda)
 
     private void Perhaps(Connection connection, byte[]? frame)
     {
-        if (_next is { } next && frame is not null && (RequestKind)BinaryPrimitives.ReadInt32BigEndian(frame.AsSpan(sizeof(int))) == next.Kind)
+        if (
+            _next is { } next
+            && frame is not null
+            && (RequestKind)BinaryPrimitives.ReadInt32BigEndian(frame.AsSpan(sizeof(int))) == next.Kind
+        )
         {
             _next = null;
             next.Strike(connection);

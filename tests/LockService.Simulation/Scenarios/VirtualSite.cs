@@ -73,12 +73,17 @@ internal sealed class VirtualSite
     /// <summary>Starts instances that are far from ZooKeeper.</summary>
     /// <param name="count">How many.</param>
     /// <param name="latencyMs">How long everything takes in each direction.</param>
-    internal Coordination[] StartDistant(int count, double latencyMs) => [.. Enumerable.Range(0, count).Select(_ =>
-    {
-        VirtualNetwork network = NewNetwork();
-        network.Latency = TimeSpan.FromMilliseconds(latencyMs);
-        return Start(network: network);
-    })];
+    internal Coordination[] StartDistant(int count, double latencyMs) =>
+        [
+            .. Enumerable
+                .Range(0, count)
+                .Select(_ =>
+                {
+                    VirtualNetwork network = NewNetwork();
+                    network.Latency = TimeSpan.FromMilliseconds(latencyMs);
+                    return Start(network: network);
+                }),
+        ];
 
     /// <summary>Starts an instance that serves callers and does nothing for the service as a whole. The test ends it.</summary>
     /// <param name="change">Changes to the service's default settings.</param>
@@ -89,22 +94,24 @@ internal sealed class VirtualSite
         return new Coordination(change?.Invoke(options) ?? options, Clock, NextLogs, keepsHouse: false);
     }
 
-    internal Task PlayAsync(Func<VirtualSite, Task> play) => _agenda.RunAsync(async () =>
-    {
-        await play(this).ConfigureAwait(false);
-        foreach (Coordination instance in _started)
+    internal Task PlayAsync(Func<VirtualSite, Task> play) =>
+        _agenda.RunAsync(async () =>
         {
-            await instance.DisposeAsync().ConfigureAwait(false);
-        }
+            await play(this).ConfigureAwait(false);
+            foreach (Coordination instance in _started)
+            {
+                await instance.DisposeAsync().ConfigureAwait(false);
+            }
 
-        await Observer.DisposeAsync().ConfigureAwait(false);
-    });
+            await Observer.DisposeAsync().ConfigureAwait(false);
+        });
 
     private ZooKeeperClient Open(ZooKeeperOptions options, VirtualNetwork network, string name) => new(options, valid =>
-    {
-        var session = new SimulatedSession(valid, _machine, _random, arrived => network.Connect(
-            _server, _machine, arrived, frame => _journal?.Asked(name, frame), frame => _journal?.Answered(name, frame)));
-        _sessions.Add(session);
-        return session;
-    });
+        {
+            var session = new SimulatedSession(valid, _machine, _random, arrived =>
+                network.Connect(_server, _machine, arrived, frame => _journal?.Asked(name, frame), frame => _journal?.Answered(name, frame))
+            );
+            _sessions.Add(session);
+            return session;
+        });
 }

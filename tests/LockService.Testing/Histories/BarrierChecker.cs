@@ -16,12 +16,21 @@ public static class BarrierChecker
         {
             Dictionary<string, Arrival> byName = barrier.ToDictionary(arrival => arrival.Participant);
             Arrival[] through = [.. barrier.Where(arrival => arrival.Passages.Count > 0)];
-            violations.AddRange(through.Where(arrival => arrival.Passages.Select(passage => passage.Generation).Distinct().Count() > 1)
-                .Select(arrival => $"One arrival went through twice: {arrival}."));
-            violations.AddRange(barrier.Where(arrival => arrival.Arrived?.Count >= arrival.Parties).Select(arrival => $"All were there, and did not go on: {arrival}."));
+            violations.AddRange(
+                through
+                    .Where(arrival => arrival.Passages.Select(passage => passage.Generation).Distinct().Count() > 1)
+                    .Select(arrival => $"One arrival went through twice: {arrival}.")
+            );
+            violations.AddRange(
+                barrier
+                    .Where(arrival => arrival.Arrived?.Count >= arrival.Parties)
+                    .Select(arrival => $"All were there, and did not go on: {arrival}.")
+            );
 
             var lists = new Dictionary<long, IReadOnlyList<string>>();
-            foreach ((Arrival arrival, Passage passage) in through.SelectMany(arrival => arrival.Passages.Select(passage => (arrival, passage))))
+            foreach (
+                (Arrival arrival, Passage passage) in through.SelectMany(arrival => arrival.Passages.Select(passage => (arrival, passage)))
+            )
             {
                 if (lists.TryAdd(passage.Generation, passage.Participants))
                 {
@@ -29,7 +38,9 @@ public static class BarrierChecker
                 }
                 else if (!lists[passage.Generation].SequenceEqual(passage.Participants))
                 {
-                    violations.Add($"Generation {passage.Generation} was told differently, with {string.Join(',', lists[passage.Generation])}: {arrival}.");
+                    violations.Add(
+                        $"Generation {passage.Generation} was told differently, with {string.Join(',', lists[passage.Generation])}: {arrival}."
+                    );
                 }
 
                 if (!passage.Participants.Contains(arrival.Participant))
@@ -38,19 +49,28 @@ public static class BarrierChecker
                 }
             }
 
-            violations.AddRange(lists.SelectMany(list => list.Value.Select(name => (list.Key, Name: name))).GroupBy(one => one.Name).Where(same => same.Count() > 1)
-                .Select(same => $"{same.Key} is in the generations {string.Join(" and ", same.Select(one => one.Key))}."));
+            violations.AddRange(
+                lists
+                    .SelectMany(list => list.Value.Select(name => (list.Key, Name: name)))
+                    .GroupBy(one => one.Name)
+                    .Where(same => same.Count() > 1)
+                    .Select(same => $"{same.Key} is in the generations {string.Join(" and ", same.Select(one => one.Key))}.")
+            );
             violations.AddRange(Falling(through));
             generations += lists.Count;
         }
 
-        return new CheckReport("barriers", violations, new Dictionary<string, double>
-        {
-            ["generations"] = generations,
-            ["went through"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Done),
-            ["left"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Refused),
-            ["left open"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Unknown),
-        });
+        return new CheckReport(
+            "barriers",
+            violations,
+            new Dictionary<string, double>
+            {
+                ["generations"] = generations,
+                ["went through"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Done),
+                ["left"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Refused),
+                ["left open"] = history.Arrivals.Count(arrival => arrival.Outcome == CallOutcome.Unknown),
+            }
+        );
     }
 
     private static IEnumerable<string> CheckGeneration(Passage passage, Arrival told, Dictionary<string, Arrival> byName)
@@ -91,7 +111,8 @@ public static class BarrierChecker
         {
             for (; answered[next].Completed < arrival.Invoked; next++)
             {
-                highest = highest is null || answered[next].Passages[0].Generation > highest.Passages[0].Generation ? answered[next] : highest;
+                highest =
+                    highest is null || answered[next].Passages[0].Generation > highest.Passages[0].Generation ? answered[next] : highest;
             }
 
             if (highest is not null && arrival.Passages[0].Generation <= highest.Passages[0].Generation)

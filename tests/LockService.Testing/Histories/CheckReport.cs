@@ -9,10 +9,14 @@ namespace LockService.Testing.Histories;
 public sealed record CheckReport(string Checker, IReadOnlyList<string> Violations, IReadOnlyDictionary<string, double> Figures)
 {
     /// <summary>The figures on one line, then the first violations.</summary>
-    public override string ToString() => string.Join('\n', [
-        $"{Checker}: {Violations.Count} violations; {string.Join(", ", Figures.Select(f => string.Create(CultureInfo.InvariantCulture, $"{f.Key} {f.Value:0.#}")))}",
-        .. Violations.Take(20).Select(violation => $"  {violation}"),
-    ]);
+    public override string ToString() =>
+        string.Join(
+            '\n',
+            [
+                $"{Checker}: {Violations.Count} violations; {string.Join(", ", Figures.Select(f => string.Create(CultureInfo.InvariantCulture, $"{f.Key} {f.Value:0.#}")))}",
+                .. Violations.Take(20).Select(violation => $"  {violation}"),
+            ]
+        );
 
     /// <summary>The value below which so many of the sorted values are; 0 if there are none.</summary>
     internal static double Percentile(IReadOnlyList<double> sorted, double share) =>

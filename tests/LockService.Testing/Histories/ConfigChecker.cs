@@ -12,7 +12,10 @@ public static class ConfigChecker
     /// <param name="sightings">What watchers were told.</param>
     /// <param name="last">The entity tag of each watched key when all was over; 0 for none.</param>
     public static CheckReport Check(
-        IReadOnlyList<ConfigOperation> operations, IReadOnlyList<ConfigSighting> sightings, IReadOnlyDictionary<string, long> last)
+        IReadOnlyList<ConfigOperation> operations,
+        IReadOnlyList<ConfigSighting> sightings,
+        IReadOnlyDictionary<string, long> last
+    )
     {
         ArgumentNullException.ThrowIfNull(operations);
         ArgumentNullException.ThrowIfNull(sightings);
@@ -33,10 +36,16 @@ public static class ConfigChecker
         }
 
         violations.AddRange(sightings.GroupBy(sighting => (sighting.Watcher, sighting.Key)).SelectMany(one => Backwards([.. one], last)));
-        return new CheckReport("configuration", violations, new Dictionary<string, double>
-        {
-            ["requests"] = operations.Count, ["sightings"] = sightings.Count, ["undecided"] = undecided,
-        });
+        return new CheckReport(
+            "configuration",
+            violations,
+            new Dictionary<string, double>
+            {
+                ["requests"] = operations.Count,
+                ["sightings"] = sightings.Count,
+                ["undecided"] = undecided,
+            }
+        );
     }
 
     private static IEnumerable<string> Tags(ConfigOperation[] told)

@@ -61,8 +61,12 @@ internal sealed class ConfigOrder
         // What nobody knows is tried last: most of it has happened nowhere, or long ago.
         int[] next =
         [
-            .. Enumerable.Range(from, _operations.Length - from).TakeWhile(i => _operations[i].Invoked <= _operations[first].Completed)
-                .Where(i => !_isPlaced[i]).OrderBy(IsOpen).ThenBy(i => _operations[i].Completed),
+            .. Enumerable
+                .Range(from, _operations.Length - from)
+                .TakeWhile(i => _operations[i].Invoked <= _operations[first].Completed)
+                .Where(i => !_isPlaced[i])
+                .OrderBy(IsOpen)
+                .ThenBy(i => _operations[i].Completed),
         ];
         foreach (int i in next)
         {
@@ -122,7 +126,10 @@ internal sealed class ConfigOrder
 
         if (!_states.TryGetValue((state, i), out after))
         {
-            _states.Add((state, i), after = new State((state?.Version ?? 0) + 1, asked.Call == ConfigCall.RollBack ? old!.Body : asked.Body, state));
+            _states.Add(
+                (state, i),
+                after = new State((state?.Version ?? 0) + 1, asked.Call == ConfigCall.RollBack ? old!.Body : asked.Body, state)
+            );
         }
 
         return asked.Outcome == CallOutcome.Unknown || asked.Version == after.Version;

@@ -28,18 +28,33 @@ public static class CounterChecker
             open += perhaps.Length;
             reads += told.Length - increments.Length;
 
-            violations.AddRange(increments.Where(increment => increment.Values.Distinct().Count() != 1).Select(increment => $"One increment has several values: {increment}."));
-            violations.AddRange(increments.GroupBy(increment => increment.Values[0]).Where(same => same.Count() > 1)
-                .Select(same => $"Increments have the same value: {string.Join("; ", same)}."));
+            violations.AddRange(
+                increments
+                    .Where(increment => increment.Values.Distinct().Count() != 1)
+                    .Select(increment => $"One increment has several values: {increment}.")
+            );
+            violations.AddRange(
+                increments
+                    .GroupBy(increment => increment.Values[0])
+                    .Where(same => same.Count() > 1)
+                    .Select(same => $"Increments have the same value: {string.Join("; ", same)}.")
+            );
             violations.AddRange(Falling(told));
             violations.AddRange(OutOfBounds(told, increments, [.. increments, .. perhaps]));
             violations.AddRange(Total(counter.Key, last, increments.Length, perhaps.Length));
         }
 
-        return new CheckReport("counters", violations, new Dictionary<string, double>
-        {
-            ["counters"] = byCounter.Count, ["increments"] = done, ["left open"] = open, ["reads"] = reads,
-        });
+        return new CheckReport(
+            "counters",
+            violations,
+            new Dictionary<string, double>
+            {
+                ["counters"] = byCounter.Count,
+                ["increments"] = done,
+                ["left open"] = open,
+                ["reads"] = reads,
+            }
+        );
     }
 
     /// <summary>Goes through what was told as it was asked for, with the highest value told before.</summary>
@@ -55,7 +70,10 @@ public static class CounterChecker
                 highest = highest is null || answered[next].Values[0] > highest.Values[0] ? answered[next] : highest;
             }
 
-            if (highest is not null && (operation.IsRead ? operation.Values[0] < highest.Values[0] : operation.Values[0] <= highest.Values[0]))
+            if (
+                highest is not null
+                && (operation.IsRead ? operation.Values[0] < highest.Values[0] : operation.Values[0] <= highest.Values[0])
+            )
             {
                 yield return $"The value did not rise from {highest} to {operation}.";
             }

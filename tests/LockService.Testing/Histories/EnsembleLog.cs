@@ -5,7 +5,12 @@ namespace LockService.Testing.Histories;
 /// <param name="Violations">Transactions on which logs do not agree, one sentence each.</param>
 /// <param name="Missing">How many are not in all logs.</param>
 /// <param name="Discarded">How many were left out, because one member has them alone.</param>
-public sealed record EnsembleLog(IReadOnlyList<LoggedTransaction> Transactions, IReadOnlyList<string> Violations, int Missing, int Discarded)
+public sealed record EnsembleLog(
+    IReadOnlyList<LoggedTransaction> Transactions,
+    IReadOnlyList<string> Violations,
+    int Missing,
+    int Discarded
+)
 {
     /// <summary>
     /// Puts the logs together by their numbers, which rise with the epoch too. What one member alone has logged, although the logs of the others
@@ -38,7 +43,11 @@ public sealed record EnsembleLog(IReadOnlyList<LoggedTransaction> Transactions, 
 
         LoggedTransaction[] committed = [.. transactions.Values.Where(IsCommitted).Select(logged => logged.Transaction)];
         return new EnsembleLog(
-            committed, violations, transactions.Values.Count(logged => logged.Logs < logs.Count), transactions.Count - committed.Length);
+            committed,
+            violations,
+            transactions.Values.Count(logged => logged.Logs < logs.Count),
+            transactions.Count - committed.Length
+        );
     }
 
     /// <summary>
@@ -53,9 +62,17 @@ public sealed record EnsembleLog(IReadOnlyList<LoggedTransaction> Transactions, 
         var own = new SortedSet<long>(log.Select(transaction => transaction.Zxid));
         var covering = new SortedSet<long>(snapshots);
         long Next(long zxid) => own.GetViewBetween(zxid, own.Max).Min;
-        return Transactions.Select(transaction => transaction.Zxid).Count(zxid =>
-            own.Count > 0 && own.Min < zxid && zxid < own.Max && !own.Contains(zxid) && covering.GetViewBetween(zxid, Next(zxid) - 1).Count == 0);
+        return Transactions
+            .Select(transaction => transaction.Zxid)
+            .Count(zxid =>
+                own.Count > 0
+                && own.Min < zxid
+                && zxid < own.Max
+                && !own.Contains(zxid)
+                && covering.GetViewBetween(zxid, Next(zxid) - 1).Count == 0
+            );
     }
 
-    private static bool Covers(IReadOnlyList<LoggedTransaction> log, long zxid) => log.Count > 0 && log[0].Zxid <= zxid && log[^1].Zxid >= zxid;
+    private static bool Covers(IReadOnlyList<LoggedTransaction> log, long zxid) =>
+        log.Count > 0 && log[0].Zxid <= zxid && log[^1].Zxid >= zxid;
 }

@@ -20,8 +20,13 @@ public static class ExclusionChecker
             foreach (Tenure next in tenures.Where(t => t.CertainUntil > t.Grant.Completed).OrderBy(t => t.Grant.Completed))
             {
                 holding.RemoveAll(tenure => tenure.CertainUntil <= next.Grant.Completed);
-                violations.AddRange(holding.Where(next.ConflictsWith).Select(held =>
-                    $"{next.Grant} has the lock until {next.CertainUntil.TotalMilliseconds:F1} ms together with {held.Grant}, until {held.CertainUntil.TotalMilliseconds:F1} ms."));
+                violations.AddRange(
+                    holding
+                        .Where(next.ConflictsWith)
+                        .Select(held =>
+                            $"{next.Grant} has the lock until {next.CertainUntil.TotalMilliseconds:F1} ms together with {held.Grant}, until {held.CertainUntil.TotalMilliseconds:F1} ms."
+                        )
+                );
                 holding.Add(next);
             }
         }

@@ -60,7 +60,10 @@ public sealed class FencedStore(bool fenced)
             return
             [
                 .. _acknowledged.Except(_list).Select(token => $"The acknowledged write with token {token} is lost."),
-                .. _list.Zip(_list.Skip(1)).Where(pair => pair.First >= pair.Second).Select(pair => $"Token {pair.Second} was written after {pair.First}."),
+                .. _list
+                    .Zip(_list.Skip(1))
+                    .Where(pair => pair.First >= pair.Second)
+                    .Select(pair => $"Token {pair.Second} was written after {pair.First}."),
             ];
         }
     }

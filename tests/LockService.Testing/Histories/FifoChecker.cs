@@ -49,9 +49,16 @@ public static class FifoChecker
                     continue;
                 }
 
-                LockOperation[] compared = [.. others.Where(other => other.Outcome == CallOutcome.Done && other.Priority == waiter.Priority && (!other.Shared || !waiter.Shared))];
+                LockOperation[] compared =
+                [
+                    .. others.Where(other =>
+                        other.Outcome == CallOutcome.Done && other.Priority == waiter.Priority && (!other.Shared || !waiter.Shared)
+                    ),
+                ];
                 pairs += compared.Length;
-                violations.AddRange(compared.Where(other => IsBefore(other, waiter)).Select(other => $"{other} was served before {waiter}."));
+                violations.AddRange(
+                    compared.Where(other => IsBefore(other, waiter)).Select(other => $"{other} was served before {waiter}.")
+                );
             }
         }
 
@@ -60,10 +67,17 @@ public static class FifoChecker
             violations.Add($"{excluded.Count} of {waiters} waiters had to be left out: {string.Join("; ", excluded.Take(5))}.");
         }
 
-        return new CheckReport("fifo", violations, new Dictionary<string, double>
-        {
-            ["waiters seen"] = waiters, ["pairs"] = pairs, ["came back"] = cameBack, ["excluded"] = excluded.Count,
-        });
+        return new CheckReport(
+            "fifo",
+            violations,
+            new Dictionary<string, double>
+            {
+                ["waiters seen"] = waiters,
+                ["pairs"] = pairs,
+                ["came back"] = cameBack,
+                ["excluded"] = excluded.Count,
+            }
+        );
     }
 
     /// <summary>
@@ -71,7 +85,10 @@ public static class FifoChecker
     /// stands at both, and the first one counts.
     /// </summary>
     private static IEnumerable<(LockOperation Waiter, IEnumerable<LockOperation> Behind)> Seen(
-        QueueSighting sighting, LockOperation[] calls, Dictionary<string, LockOperation> byOwner)
+        QueueSighting sighting,
+        LockOperation[] calls,
+        Dictionary<string, LockOperation> byOwner
+    )
     {
         LockOperation[] line = [.. sighting.Waiters.Select(owner => byOwner.GetValueOrDefault(owner)).OfType<LockOperation>().Distinct()];
         int first = FirstAfter(calls, sighting.Completed);
@@ -83,9 +100,8 @@ public static class FifoChecker
         }
     }
 
-    private static bool IsBefore(LockOperation other, LockOperation waiter) => waiter.Outcome == CallOutcome.Done
-        ? other.Token < waiter.Token
-        : other.Completed < Left(waiter);
+    private static bool IsBefore(LockOperation other, LockOperation waiter) =>
+        waiter.Outcome == CallOutcome.Done ? other.Token < waiter.Token : other.Completed < Left(waiter);
 
     /// <summary>When a waiter that was not served has left at the earliest. One that hung up may have waited in vain before, and not have seen the answer yet.</summary>
     private static TimeSpan Left(LockOperation waiter)

@@ -36,7 +36,11 @@ public sealed record JobCaller
     /// <inheritdoc/>
     public override string ToString() =>
         $"{Name} for {Job} from {Invoked.TotalMilliseconds:F0} to {Ended.TotalMilliseconds:F0} ms, "
-        + (Work is var (from, to) ? $"at work from {from.TotalMilliseconds:F0} to {to.TotalMilliseconds:F0} ms{(IsDone ? "" : " and not done")}" : $"told that {RunBy} has run it")
+        + (
+            Work is var (from, to)
+                ? $"at work from {from.TotalMilliseconds:F0} to {to.TotalMilliseconds:F0} ms{(IsDone ? "" : " and not done")}"
+                : $"told that {RunBy} has run it"
+        )
         + $", exit code {ExitCode}";
 }
 
@@ -57,11 +61,15 @@ public static class JobChecker
         foreach (IGrouping<string, JobCaller> job in callers.GroupBy(one => one.Job))
         {
             JobCaller[] runs = [.. job.Where(one => one.Work is not null)];
-            violations.AddRange(from one in runs
-                                from next in runs
-                                where next != one && next.Work!.Value.From >= one.Work!.Value.From
-                                where next.Work!.Value.From <= one.Work!.Value.To || (IsSettled(one) && next.Work!.Value.From < one.Invoked + one.Closed - early)
-                                select $"It was run twice: by {one}; by {next}.");
+            violations.AddRange(
+                from one in runs
+                from next in runs
+                where next != one && next.Work!.Value.From >= one.Work!.Value.From
+                where
+                    next.Work!.Value.From <= one.Work!.Value.To
+                    || (IsSettled(one) && next.Work!.Value.From < one.Invoked + one.Closed - early)
+                select $"It was run twice: by {one}; by {next}."
+            );
             foreach (JobCaller one in job.Where(one => one.RunBy is not null))
             {
                 if (Array.FindLast(runs, run => run.Name == one.RunBy && run.IsDone) is not { Work: var (_, end) } run)
@@ -75,18 +83,26 @@ public static class JobChecker
             }
         }
 
-        violations.AddRange(callers.Where(one => one is { ExitCode: 0, IsDone: false, RunBy: null }).Select(one => $"It ended well, and nobody has done the job: {one}."));
-        return new CheckReport("jobs", violations, new Dictionary<string, double>
-        {
-            ["jobs"] = callers.Select(one => one.Job).Distinct().Count(),
-            ["callers"] = callers.Count,
-            ["done"] = callers.Count(IsSettled),
-            ["told that it was done"] = callers.Count(one => one.RunBy is not null),
-            ["killed"] = callers.Count(one => one.ExitCode is null),
-            ["killed at work"] = callers.Count(one => one is { ExitCode: null, Work: not null }),
-            ["done, and the service not told"] = callers.Count(one => one.IsUntold),
-            ["gave up"] = callers.Count(one => one.ExitCode > 0),
-        });
+        violations.AddRange(
+            callers
+                .Where(one => one is { ExitCode: 0, IsDone: false, RunBy: null })
+                .Select(one => $"It ended well, and nobody has done the job: {one}.")
+        );
+        return new CheckReport(
+            "jobs",
+            violations,
+            new Dictionary<string, double>
+            {
+                ["jobs"] = callers.Select(one => one.Job).Distinct().Count(),
+                ["callers"] = callers.Count,
+                ["done"] = callers.Count(IsSettled),
+                ["told that it was done"] = callers.Count(one => one.RunBy is not null),
+                ["killed"] = callers.Count(one => one.ExitCode is null),
+                ["killed at work"] = callers.Count(one => one is { ExitCode: null, Work: not null }),
+                ["done, and the service not told"] = callers.Count(one => one.IsUntold),
+                ["gave up"] = callers.Count(one => one.ExitCode > 0),
+            }
+        );
     }
 
     /// <summary>Whether the job is done for the whole period.</summary>

@@ -17,7 +17,8 @@ public static class LeaseChecker
     /// <summary>Checks the leases of all locks.</summary>
     /// <param name="history">What happened.</param>
     /// <param name="mostOvershoot">How late a lease may end at most.</param>
-    public static CheckReport Check(LockHistory history, TimeSpan mostOvershoot) => Check(history, _ => new OvershootLimit(mostOvershoot, AllowsForFaults: false));
+    public static CheckReport Check(LockHistory history, TimeSpan mostOvershoot) =>
+        Check(history, _ => new OvershootLimit(mostOvershoot, AllowsForFaults: false));
 
     /// <summary>Checks the leases of all locks, some of which may end later than others.</summary>
     /// <param name="history">What happened.</param>
@@ -29,8 +30,10 @@ public static class LeaseChecker
         var calm = new List<double>();
         var faulty = new List<double>();
         var behindOthers = new List<double>();
-        ILookup<string, LockOperation> gaveUp = history.Operations
-            .Where(operation => operation.Call == LockCall.Acquire && operation.Outcome != CallOutcome.Done && operation.Wait > TimeSpan.Zero)
+        ILookup<string, LockOperation> gaveUp = history
+            .Operations.Where(operation =>
+                operation.Call == LockCall.Acquire && operation.Outcome != CallOutcome.Done && operation.Wait > TimeSpan.Zero
+            )
             .ToLookup(operation => operation.Lock);
         double undershoot = 0;
         int ranOut = 0;
@@ -45,7 +48,9 @@ public static class LeaseChecker
                 if (early > TimeSpan.Zero)
                 {
                     undershoot = Math.Max(undershoot, early.TotalMilliseconds);
-                    violations.Add($"A lease ended {early.TotalMilliseconds:F1} ms too early: {before.Grant}, lasting until {before.CertainUntil.TotalMilliseconds:F1} ms, then {next.Grant}.");
+                    violations.Add(
+                        $"A lease ended {early.TotalMilliseconds:F1} ms too early: {before.Grant}, lasting until {before.CertainUntil.TotalMilliseconds:F1} ms, then {next.Grant}."
+                    );
                 }
             }
 
@@ -56,10 +61,16 @@ public static class LeaseChecker
                 TimeSpan since = next.Grant.Completed - (othersLeft > end ? othersLeft : end);
                 TimeSpan late = since > TimeSpan.Zero ? since : TimeSpan.Zero;
                 OvershootLimit most = limit(new RunOutLease(end, next.Grant.Completed, before.Grant.Ttl));
-                (othersLeft > end ? behindOthers : most.AllowsForFaults ? faulty : calm).Add(late.TotalMilliseconds);
+                (
+                    othersLeft > end ? behindOthers
+                    : most.AllowsForFaults ? faulty
+                    : calm
+                ).Add(late.TotalMilliseconds);
                 if (late > most.Most)
                 {
-                    violations.Add($"A lease ended {late.TotalMilliseconds:F1} ms too late, allowed are {most.Most.TotalMilliseconds:F1} ms: {before.Grant}, then {next.Grant}.");
+                    violations.Add(
+                        $"A lease ended {late.TotalMilliseconds:F1} ms too late, allowed are {most.Most.TotalMilliseconds:F1} ms: {before.Grant}, then {next.Grant}."
+                    );
                 }
             }
         }
@@ -108,8 +119,10 @@ public static class LeaseChecker
             }
 
             earliest = earliest is null || tenure.Grant.Completed < earliest.Grant.Completed ? tenure : earliest;
-            earliestExclusive = !tenure.Grant.Shared && (earliestExclusive is null || tenure.Grant.Completed < earliestExclusive.Grant.Completed)
-                ? tenure : earliestExclusive;
+            earliestExclusive =
+                !tenure.Grant.Shared && (earliestExclusive is null || tenure.Grant.Completed < earliestExclusive.Grant.Completed)
+                    ? tenure
+                    : earliestExclusive;
         }
     }
 
@@ -122,13 +135,14 @@ public static class LeaseChecker
     /// When the last one had left of those who gave up, but may have stood between the holder and this grant until then: from that moment on, and
     /// not from the end of the lease, it was its turn.
     /// </summary>
-    private static TimeSpan LastToLeave(IEnumerable<LockOperation> gaveUp, LockOperation grant) => gaveUp
-        .Where(other => !other.Shared || !grant.Shared)
-        .Where(other => other.Invoked < grant.Invoked + s_queueing)
-        .Where(other => other.Completed <= grant.Completed || other.Invoked + other.Wait <= grant.Completed)
-        .Select(other => other.Outcome == CallOutcome.Unknown ? other.Completed + s_queueing : other.Completed)
-        .DefaultIfEmpty(TimeSpan.MinValue)
-        .Max();
+    private static TimeSpan LastToLeave(IEnumerable<LockOperation> gaveUp, LockOperation grant) =>
+        gaveUp
+            .Where(other => !other.Shared || !grant.Shared)
+            .Where(other => other.Invoked < grant.Invoked + s_queueing)
+            .Where(other => other.Completed <= grant.Completed || other.Invoked + other.Wait <= grant.Completed)
+            .Select(other => other.Outcome == CallOutcome.Unknown ? other.Completed + s_queueing : other.Completed)
+            .DefaultIfEmpty(TimeSpan.MinValue)
+            .Max();
 
     /// <summary>Each grant with that one of its predecessors, among those that conflict with it, which ends last.</summary>
     private static IEnumerable<(Tenure Before, Tenure Next)> Neighbours(Tenure[] tenures, Func<Tenure, TimeSpan> end)

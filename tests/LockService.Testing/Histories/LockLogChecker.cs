@@ -26,15 +26,24 @@ public static class LockLogChecker
                 holders++;
                 handOvers += step.Before.Holders.Any(one => !step.After.Holders.Contains(one)) ? 1 : 0;
                 grants.Add((step.Name, step.Zxid));
-                violations.AddRange(step.After.Holders
-                    .Where(other => other != holder && (other.IsDelay ? step.Before.Holders.Contains(other) : !other.IsShared || !holder.IsShared))
-                    .Select(other => step.Tell($"{holder} has the lock together with {other}")));
+                violations.AddRange(
+                    step.After.Holders.Where(other =>
+                            other != holder && (other.IsDelay ? step.Before.Holders.Contains(other) : !other.IsShared || !holder.IsShared)
+                        )
+                        .Select(other => step.Tell($"{holder} has the lock together with {other}"))
+                );
             }
         }
 
-        violations.AddRange(history.Operations
-            .Where(o => o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done } && !grants.Contains((o.Lock, o.Token)))
-            .Select(told => $"No transaction of ZooKeeper is this grant: {told}."));
-        return new CheckReport("log", violations, new Dictionary<string, double> { ["grants"] = holders, ["handed over by a release"] = handOvers });
+        violations.AddRange(
+            history
+                .Operations.Where(o => o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done } && !grants.Contains((o.Lock, o.Token)))
+                .Select(told => $"No transaction of ZooKeeper is this grant: {told}.")
+        );
+        return new CheckReport(
+            "log",
+            violations,
+            new Dictionary<string, double> { ["grants"] = holders, ["handed over by a release"] = handOvers }
+        );
     }
 }

@@ -107,7 +107,12 @@ public sealed class LockWorkload(ServiceCaller caller, LockHistory history, Lock
 
     private async Task<LockOperation> AcquireAsync(Random random, int number)
     {
-        TimeSpan wait = random.Next(4) switch { 0 => TimeSpan.Zero, 1 => Between(random, 20, 500), _ => Between(random, 1_000, 5_000) };
+        TimeSpan wait = random.Next(4) switch
+        {
+            0 => TimeSpan.Zero,
+            1 => Between(random, 20, 500),
+            _ => Between(random, 1_000, 5_000),
+        };
         var wanted = new LockOperation
         {
             Call = LockCall.Acquire,

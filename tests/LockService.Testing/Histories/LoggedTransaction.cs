@@ -22,9 +22,12 @@ public sealed record LoggedTransaction(long Zxid, IReadOnlyList<LoggedChange> Ch
 
     /// <summary>Reads the logs in a server's data directory.</summary>
     internal static IReadOnlyList<LoggedTransaction> ReadAll(string dataDirectory) =>
-    [
-        .. Directory.GetFiles(Path.Combine(dataDirectory, "version-2"), "log.*").SelectMany(Read).OrderBy(transaction => transaction.Zxid),
-    ];
+        [
+            .. Directory
+                .GetFiles(Path.Combine(dataDirectory, "version-2"), "log.*")
+                .SelectMany(Read)
+                .OrderBy(transaction => transaction.Zxid),
+        ];
 
     private static List<LoggedTransaction> Read(string file)
     {
@@ -38,8 +41,10 @@ public sealed record LoggedTransaction(long Zxid, IReadOnlyList<LoggedChange> Ch
 
         var transactions = new List<LoggedTransaction>();
         int at = (2 * sizeof(int)) + sizeof(long);
-        while (at + sizeof(long) + sizeof(int) < bytes.Length
-            && BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(at + sizeof(long))) is var length and > 0)
+        while (
+            at + sizeof(long) + sizeof(int) < bytes.Length
+            && BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(at + sizeof(long))) is var length and > 0
+        )
         {
             long checksum = BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(at));
             at += sizeof(long) + sizeof(int);

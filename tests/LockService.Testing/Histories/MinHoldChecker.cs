@@ -9,16 +9,29 @@ public static class MinHoldChecker
     public static CheckReport Check(LockHistory history, TimeSpan inexact)
     {
         ArgumentNullException.ThrowIfNull(history);
-        var released = history.Operations.Where(o => o is { Call: LockCall.Release, Outcome: CallOutcome.Done }).Select(o => o.LeaseId).ToHashSet();
-        ILookup<string, LockOperation> grants = history.Operations.Where(o => o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done }).ToLookup(o => o.Lock);
-        LockOperation[] held = [.. grants.SelectMany(ofLock => ofLock).Where(one => one.MinHold > TimeSpan.Zero && !one.Shared && released.Contains(one.LeaseId))];
+        var released = history
+            .Operations.Where(o => o is { Call: LockCall.Release, Outcome: CallOutcome.Done })
+            .Select(o => o.LeaseId)
+            .ToHashSet();
+        ILookup<string, LockOperation> grants = history
+            .Operations.Where(o => o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done })
+            .ToLookup(o => o.Lock);
+        LockOperation[] held =
+        [
+            .. grants
+                .SelectMany(ofLock => ofLock)
+                .Where(one => one.MinHold > TimeSpan.Zero && !one.Shared && released.Contains(one.LeaseId)),
+        ];
         return new CheckReport(
             "minimum hold",
             [
-                .. held.SelectMany(one => grants[one.Lock]
-                    .Where(next => next.Token > one.Token && next.Completed < one.Invoked + one.Waited + one.MinHold - inexact)
-                    .Select(next => $"{next} got a lock that {one} was to keep for {one.MinHold.TotalMilliseconds} ms.")),
+                .. held.SelectMany(one =>
+                    grants[one.Lock]
+                        .Where(next => next.Token > one.Token && next.Completed < one.Invoked + one.Waited + one.MinHold - inexact)
+                        .Select(next => $"{next} got a lock that {one} was to keep for {one.MinHold.TotalMilliseconds} ms.")
+                ),
             ],
-            new Dictionary<string, double> { ["released early"] = held.Length });
+            new Dictionary<string, double> { ["released early"] = held.Length }
+        );
     }
 }

@@ -20,12 +20,16 @@ public sealed class OnceChecker(IReadOnlyList<LoaderTurn> turns, IReadOnlyList<V
         {
             LoaderTurn[] here = [.. turns.Where(turn => turn.Key == key).OrderBy(turn => turn.Granted)];
             violations.AddRange(Together(here));
-            violations.AddRange(here.Where(turn => turn.Outcome == CallOutcome.Done && turn.Value is not null && SuccessorOf(turn) is not null)
-                .Select(turn => $"It published after its lease: {turn}. The next one was {SuccessorOf(turn)}."));
-            violations.AddRange(from turn in here
-                                from value in here
-                                where IsNeedless(turn, value, drift, early)
-                                select $"It was to compute although there was a good value: {turn}. That was of {value}.");
+            violations.AddRange(
+                here.Where(turn => turn.Outcome == CallOutcome.Done && turn.Value is not null && SuccessorOf(turn) is not null)
+                    .Select(turn => $"It published after its lease: {turn}. The next one was {SuccessorOf(turn)}.")
+            );
+            violations.AddRange(
+                from turn in here
+                from value in here
+                where IsNeedless(turn, value, drift, early)
+                select $"It was to compute although there was a good value: {turn}. That was of {value}."
+            );
         }
 
         violations.AddRange(reads.Select(read => Fault(read, drift, late)).OfType<string>());
@@ -47,9 +51,12 @@ public sealed class OnceChecker(IReadOnlyList<LoaderTurn> turns, IReadOnlyList<V
     }
 
     /// <summary>A removal ends the turn of whoever computes.</summary>
-    private TimeSpan EndOf(LoaderTurn turn) => removals
-        .Where(removal => removal.Key == turn.Key && !(removal.Completed < turn.Invoked))
-        .Select(removal => removal.Invoked).Append(turn.Until).Min();
+    private TimeSpan EndOf(LoaderTurn turn) =>
+        removals
+            .Where(removal => removal.Key == turn.Key && !(removal.Completed < turn.Invoked))
+            .Select(removal => removal.Invoked)
+            .Append(turn.Until)
+            .Min();
 
     /// <summary>Whoever had the next turn before the value was sent; null if there was nobody.</summary>
     private LoaderTurn? SuccessorOf(LoaderTurn turn) =>
@@ -60,18 +67,31 @@ public sealed class OnceChecker(IReadOnlyList<LoaderTurn> turns, IReadOnlyList<V
         value is { Value: not null, Outcome: CallOutcome.Done }
         && value.Token < turn.Token
         && turn.Granted < value.PublishInvoked + (value.Keep * (1 - (2 * drift))) - early
-        && !turns.Any(other => other.Key == value.Key && other.Value is not null && other.Token > value.Token && other.PublishInvoked < turn.Granted)
-        && !removals.Any(removal => removal.Key == value.Key && removal.Invoked < turn.Granted && !(removal.Completed < value.PublishInvoked));
+        && !turns.Any(other =>
+            other.Key == value.Key && other.Value is not null && other.Token > value.Token && other.PublishInvoked < turn.Granted
+        )
+        && !removals.Any(removal =>
+            removal.Key == value.Key && removal.Invoked < turn.Granted && !(removal.Completed < value.PublishInvoked)
+        );
 
     /// <returns>Null if it is in order.</returns>
     private string? Fault(ValueRead read, double drift, TimeSpan? late)
     {
         LoaderTurn? source = turns.FirstOrDefault(turn => turn.Key == read.Key && turn.Value == read.Value);
-        string? fault = source is null || source.Outcome == CallOutcome.Refused || source.PublishInvoked > read.Completed ? "It was never published"
+        string? fault =
+            source is null || source.Outcome == CallOutcome.Refused || source.PublishInvoked > read.Completed ? "It was never published"
             : SuccessorOf(source) is not null ? "It was published after its lease"
-            : turns.Any(next => next.Key == read.Key && next is { Value: not null, Outcome: CallOutcome.Done } && next.Token > source.Token && next.PublishCompleted < read.Invoked) ? "It had been replaced"
-            : removals.Any(removal => removal.Key == read.Key && removal.Invoked > source.Granted && removal.Completed < read.Invoked) ? "It had been removed"
-            : source.Outcome == CallOutcome.Done && read.Invoked - source.PublishCompleted > (source.Keep * (1 + (2 * drift))) + late ? "It was too old"
+            : turns.Any(next =>
+                next.Key == read.Key
+                && next is { Value: not null, Outcome: CallOutcome.Done }
+                && next.Token > source.Token
+                && next.PublishCompleted < read.Invoked
+            )
+                ? "It had been replaced"
+            : removals.Any(removal => removal.Key == read.Key && removal.Invoked > source.Granted && removal.Completed < read.Invoked)
+                ? "It had been removed"
+            : source.Outcome == CallOutcome.Done && read.Invoked - source.PublishCompleted > (source.Keep * (1 + (2 * drift))) + late
+                ? "It was too old"
             : null;
         return fault is null ? null : $"{fault}: {read}, of {source}.";
     }

@@ -22,14 +22,21 @@ public static class PermitChecker
             {
                 LockOperation grant = tenures[i].Grant;
                 IReadOnlyList<PermitChange> allowed = limits.At(grant.Lock, grant.Token);
-                LockOperation[] others = [.. tenures.Take(i).Where(tenure => tenure.CertainUntil > grant.Completed).Select(tenure => tenure.Grant)];
+                LockOperation[] others =
+                [
+                    .. tenures.Take(i).Where(tenure => tenure.CertainUntil > grant.Completed).Select(tenure => tenure.Grant),
+                ];
                 grants++;
                 most = Math.Max(most, others.Length + 1);
                 violations.AddRange(Faults(grant, others, allowed));
             }
         }
 
-        return new CheckReport("permits", violations, new Dictionary<string, double> { ["grants"] = grants, ["most holders at once"] = most });
+        return new CheckReport(
+            "permits",
+            violations,
+            new Dictionary<string, double> { ["grants"] = grants, ["most holders at once"] = most }
+        );
     }
 
     private static IEnumerable<string> Faults(LockOperation grant, LockOperation[] others, IReadOnlyList<PermitChange> allowed)
@@ -45,7 +52,8 @@ public static class PermitChecker
         }
     }
 
-    private static bool IsWithin(LockOperation grant, LockOperation[] others, PermitChange change) => change.Members is { } members
-        ? grant.Members.Count == grant.Permits && grant.Members.All(members.Contains)
-        : grant.Members.Count == 0 && others.Sum(other => other.Permits) + grant.Permits <= change.Limit;
+    private static bool IsWithin(LockOperation grant, LockOperation[] others, PermitChange change) =>
+        change.Members is { } members
+            ? grant.Members.Count == grant.Permits && grant.Members.All(members.Contains)
+            : grant.Members.Count == 0 && others.Sum(other => other.Permits) + grant.Permits <= change.Limit;
 }

@@ -11,7 +11,9 @@ public sealed record PermitChange(string Semaphore, TimeSpan Invoked, int Limit,
 /// <summary>What was in force when.</summary>
 internal sealed class PermitLimits(IEnumerable<PermitChange> changes)
 {
-    private readonly ILookup<string, PermitChange> _changes = changes.OrderBy(change => change.Version).ToLookup(change => change.Semaphore);
+    private readonly ILookup<string, PermitChange> _changes = changes
+        .OrderBy(change => change.Version)
+        .ToLookup(change => change.Semaphore);
 
     /// <summary>
     /// What a grant of a transaction may rest on: the last change before it; one in the same transaction, which may come behind it; and those of which nobody

@@ -11,7 +11,12 @@ public static class PermitLogChecker
     /// <param name="parent">The node above the semaphores.</param>
     /// <param name="history">What clients were told.</param>
     /// <param name="changes">What was set.</param>
-    public static CheckReport Check(IEnumerable<LoggedTransaction> transactions, string parent, LockHistory history, IEnumerable<PermitChange> changes)
+    public static CheckReport Check(
+        IEnumerable<LoggedTransaction> transactions,
+        string parent,
+        LockHistory history,
+        IEnumerable<PermitChange> changes
+    )
     {
         ArgumentNullException.ThrowIfNull(transactions);
         ArgumentNullException.ThrowIfNull(history);
@@ -33,22 +38,32 @@ public static class PermitLogChecker
             IReadOnlyList<PermitChange> allowed = limits.At(step.Name, step.Zxid);
             if (!allowed.Any(change => Held(step.After.Holders, change) <= change.Limit))
             {
-                violations.Add(step.Tell(
-                    $"{string.Join(" and ", step.Granted)} got permits, and now {step.After.Holders.Sum(one => one.Permits)} are held of {string.Join(" or ", allowed.Select(change => change.Limit))}"));
+                violations.Add(
+                    step.Tell(
+                        $"{string.Join(" and ", step.Granted)} got permits, and now {step.After.Holders.Sum(one => one.Permits)} are held of {string.Join(" or ", allowed.Select(change => change.Limit))}"
+                    )
+                );
             }
 
-            violations.AddRange(step.After.Holders.SelectMany(one => one.Members ?? []).GroupBy(member => member).Where(same => same.Count() > 1)
-                .Select(same => step.Tell($"several have {same.Key}")));
+            violations.AddRange(
+                step.After.Holders.SelectMany(one => one.Members ?? [])
+                    .GroupBy(member => member)
+                    .Where(same => same.Count() > 1)
+                    .Select(same => step.Tell($"several have {same.Key}"))
+            );
         }
 
-        violations.AddRange(history.Operations
-            .Where(o => o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done } && !grants.Contains((o.Lock, o.Token)))
-            .Select(told => $"No transaction of ZooKeeper is this grant: {told}."));
+        violations.AddRange(
+            history
+                .Operations.Where(o => o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done } && !grants.Contains((o.Lock, o.Token)))
+                .Select(told => $"No transaction of ZooKeeper is this grant: {told}.")
+        );
         return new CheckReport("permit log", violations, new Dictionary<string, double> { ["grants"] = holders });
     }
 
     /// <summary>Of a pool count the members: one that was taken out of it while it was held keeps none of the others from being granted.</summary>
-    private static long Held(IEnumerable<LoggedHolder> holders, PermitChange change) => change.Members is { } members
-        ? holders.SelectMany(one => one.Members ?? []).Count(members.Contains)
-        : holders.Sum(one => one.Permits);
+    private static long Held(IEnumerable<LoggedHolder> holders, PermitChange change) =>
+        change.Members is { } members
+            ? holders.SelectMany(one => one.Members ?? []).Count(members.Contains)
+            : holders.Sum(one => one.Permits);
 }

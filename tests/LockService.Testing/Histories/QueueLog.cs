@@ -21,7 +21,9 @@ internal static class QueueLog
         foreach (LoggedTransaction transaction in transactions)
         {
             var changed = new Dictionary<string, LoggedQueue>();
-            foreach (LoggedChange change in transaction.Changes.Where(change => change.Path.StartsWith(parent + "/", StringComparison.Ordinal)))
+            foreach (
+                LoggedChange change in transaction.Changes.Where(change => change.Path.StartsWith(parent + "/", StringComparison.Ordinal))
+            )
             {
                 string[] parts = change.Path[(parent.Length + 1)..].Split('/');
                 changed.TryAdd(parts[0], queues.GetValueOrDefault(parts[0], LoggedQueue.Empty));
@@ -53,7 +55,8 @@ internal static class QueueLog
 internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, LoggedQueue After, IReadOnlyDictionary<string, long> Leases)
 {
     /// <summary>Who got a lease in this transaction.</summary>
-    internal IEnumerable<LoggedHolder> Granted => After.Holders.Where(one => !one.IsDelay && Before.Holders.All(other => other.Node != one.Node));
+    internal IEnumerable<LoggedHolder> Granted =>
+        After.Holders.Where(one => !one.IsDelay && Before.Holders.All(other => other.Node != one.Node));
 
     /// <summary>What must never be so, whatever the leases are on.</summary>
     /// <param name="history">Tells with which priority holders have asked.</param>
@@ -86,12 +89,20 @@ internal sealed record QueueStep(long Zxid, string Name, LoggedQueue Before, Log
     /// </summary>
     private IEnumerable<LoggedWaiter> PassedBy(LoggedHolder holder, int priority)
     {
-        LoggedWaiter? former = Before.Waiters.FirstOrDefault(one => one.Lease.Owner == holder.Owner && After.Waiters.All(other => other.Node != one.Node));
-        return former is { IsNamed: true } ? []
+        LoggedWaiter? former = Before.Waiters.FirstOrDefault(one =>
+            one.Lease.Owner == holder.Owner && After.Waiters.All(other => other.Node != one.Node)
+        );
+        return former is { IsNamed: true }
+            ? []
             : from waiter in Before.Waiters.TakeWhile(one => one != former)
-              let present = After.Waiters.FirstOrDefault(one => one.Node == waiter.Node)
-              where present is not null && present.Priority >= priority && !waiter.IsPaused && !present.IsPaused && !(present.IsCalled && present.Lease.IsShared && holder.IsShared)
-              select present;
+            let present = After.Waiters.FirstOrDefault(one => one.Node == waiter.Node)
+            where
+                present is not null
+                && present.Priority >= priority
+                && !waiter.IsPaused
+                && !present.IsPaused
+                && !(present.IsCalled && present.Lease.IsShared && holder.IsShared)
+            select present;
     }
 }
 
@@ -121,7 +132,15 @@ internal sealed record LoggedQueue
 /// <param name="Members">Of a pool, which.</param>
 /// <param name="Token">The fencing token; not written by the transaction that it is.</param>
 /// <param name="IsDelay">Whether it is a lock delay.</param>
-internal sealed record LoggedHolder(string Node, string Owner, int Mode, int Permits, IReadOnlyList<string>? Members, long Token, bool IsDelay)
+internal sealed record LoggedHolder(
+    string Node,
+    string Owner,
+    int Mode,
+    int Permits,
+    IReadOnlyList<string>? Members,
+    long Token,
+    bool IsDelay
+)
 {
     internal bool IsShared => Mode == 1;
 

@@ -43,14 +43,16 @@ public static class RateLimitChecker
                 if (early > worst)
                 {
                     worst = early;
-                    sentence = $"{sum} were granted from {from.TotalMilliseconds:F1} to {grant.Latest.TotalMilliseconds:F1} ms, {early.TotalMilliseconds:F1} ms too early, under {terms}.";
+                    sentence =
+                        $"{sum} were granted from {from.TotalMilliseconds:F1} to {grant.Latest.TotalMilliseconds:F1} ms, {early.TotalMilliseconds:F1} ms too early, under {terms}.";
                 }
             }
         }
 
-        return new CheckReport("rate-limits", worst > tolerance ? [sentence] : [], new Dictionary<string, double>
-        {
-            ["grants"] = grants.Count, ["ms too early"] = worst.TotalMilliseconds,
-        });
+        return new CheckReport(
+            "rate-limits",
+            worst > tolerance ? [sentence] : [],
+            new Dictionary<string, double> { ["grants"] = grants.Count, ["ms too early"] = worst.TotalMilliseconds }
+        );
     }
 }

@@ -32,7 +32,12 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
     /// <param name="wanted">Lock, mode, lease and wait.</param>
     /// <param name="patience">When to hang up.</param>
     /// <param name="giveUp">When to leave it open.</param>
-    public async Task<LockOperation> AcquireInsistentlyAsync(int instance, LockOperation wanted, TimeSpan patience, CancellationToken giveUp)
+    public async Task<LockOperation> AcquireInsistentlyAsync(
+        int instance,
+        LockOperation wanted,
+        TimeSpan patience,
+        CancellationToken giveUp
+    )
     {
         wanted = Begin(instance, wanted);
         using var hangUp = new CancellationTokenSource();
@@ -71,7 +76,10 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
         Reply? reply = await caller.GetAsync(instance, $"/v1/locks/{lockName}");
         if (caller.Judge(reply, $"A look at {lockName}") == CallOutcome.Done)
         {
-            string[] waiters = [.. reply!.Body.GetProperty("waiters").EnumerateArray().Select(waiter => waiter.GetProperty("owner").GetString()!)];
+            string[] waiters =
+            [
+                .. reply!.Body.GetProperty("waiters").EnumerateArray().Select(waiter => waiter.GetProperty("owner").GetString()!),
+            ];
             history.Add(new QueueSighting(lockName, invoked, history.Now, waiters));
         }
     }
@@ -79,13 +87,14 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
     private static string Path(LockOperation wanted) =>
         $"/v1/locks/{wanted.Lock}/{wanted.Call switch { LockCall.Acquire => "acquire", LockCall.Renew => "renew", _ => "release" }}";
 
-    private static object Body(LockOperation wanted) => new
-    {
-        mode = wanted.Shared ? "shared" : "exclusive",
-        owner = wanted.Owner,
-        ttlMs = (long)wanted.Ttl.TotalMilliseconds,
-        waitMs = (long)wanted.Wait.TotalMilliseconds,
-    };
+    private static object Body(LockOperation wanted) =>
+        new
+        {
+            mode = wanted.Shared ? "shared" : "exclusive",
+            owner = wanted.Owner,
+            ttlMs = (long)wanted.Ttl.TotalMilliseconds,
+            waitMs = (long)wanted.Wait.TotalMilliseconds,
+        };
 
     /// <returns>When the client hung up; null if the answer came before.</returns>
     private async Task<TimeSpan?> HangUpAsync(Task<Reply?> reply, TimeSpan? patience, CancellationTokenSource hangUp)
@@ -101,10 +110,22 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
     }
 
     private LockOperation Begin(int instance, LockOperation wanted) =>
-        wanted with { Owner = $"{name}-{Interlocked.Increment(ref _owners)}", Instance = instance, Invoked = history.Now };
+        wanted with
+        {
+            Owner = $"{name}-{Interlocked.Increment(ref _owners)}",
+            Instance = instance,
+            Invoked = history.Now,
+        };
 
     private LockOperation Later(int instance, LockCall call, LockOperation grant) =>
-        grant with { Call = call, Instance = instance, Invoked = history.Now, Repeated = null, Waited = TimeSpan.Zero };
+        grant with
+        {
+            Call = call,
+            Instance = instance,
+            Invoked = history.Now,
+            Repeated = null,
+            Waited = TimeSpan.Zero,
+        };
 
     private LockOperation Record(LockOperation wanted, Reply? reply)
     {
@@ -125,7 +146,6 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
         return operation;
     }
 
-    private CallOutcome Judge(LockOperation operation, Reply? reply) => operation.Call == LockCall.Acquire
-        ? caller.Judge(reply, operation, 409, 410, 429)
-        : caller.Judge(reply, operation, 410);
+    private CallOutcome Judge(LockOperation operation, Reply? reply) =>
+        operation.Call == LockCall.Acquire ? caller.Judge(reply, operation, 409, 410, 429) : caller.Judge(reply, operation, 410);
 }

@@ -12,11 +12,20 @@ public static class ResultChecker
         ArgumentNullException.ThrowIfNull(sent);
         ArgumentNullException.ThrowIfNull(results);
         var violations = new List<string>();
-        violations.AddRange(results.GroupBy(result => result).Where(same => same.Count() > 1).Select(same => $"{same.Key} has {same.Count()} results."));
-        violations.AddRange(sent.Where(message => message.Value == CallOutcome.Done).Select(message => message.Key).Except(results)
-            .Select(message => $"{message} has no result."));
-        violations.AddRange(results.Where(result => !sent.TryGetValue(result, out CallOutcome outcome) || outcome == CallOutcome.Refused)
-            .Select(result => $"{result} has a result, and was never sent."));
+        violations.AddRange(
+            results.GroupBy(result => result).Where(same => same.Count() > 1).Select(same => $"{same.Key} has {same.Count()} results.")
+        );
+        violations.AddRange(
+            sent.Where(message => message.Value == CallOutcome.Done)
+                .Select(message => message.Key)
+                .Except(results)
+                .Select(message => $"{message} has no result.")
+        );
+        violations.AddRange(
+            results
+                .Where(result => !sent.TryGetValue(result, out CallOutcome outcome) || outcome == CallOutcome.Refused)
+                .Select(result => $"{result} has a result, and was never sent.")
+        );
         if (counted != results.Count)
         {
             violations.Add($"{counted} messages were counted, and {results.Count} have results.");

@@ -17,10 +17,11 @@ public static class ScheduleChecker
     public static CheckReport Check(IReadOnlyList<ScheduleHistory> schedules, TimeSpan tolerance)
     {
         ArgumentNullException.ThrowIfNull(schedules);
-        return new CheckReport("schedules", [.. schedules.Select(one => Check(one, tolerance)).OfType<string>()], new Dictionary<string, double>
-        {
-            ["schedules"] = schedules.Count, ["messages"] = schedules.Sum(one => one.Messages.Count),
-        });
+        return new CheckReport(
+            "schedules",
+            [.. schedules.Select(one => Check(one, tolerance)).OfType<string>()],
+            new Dictionary<string, double> { ["schedules"] = schedules.Count, ["messages"] = schedules.Sum(one => one.Messages.Count) }
+        );
     }
 
     /// <summary>Follows all that the next time can be after each message.</summary>
@@ -32,14 +33,18 @@ public static class ScheduleChecker
             DateTimeOffset[] due = [.. Skipped(next, message).Where(time => time <= message + s_early)];
             if (due.Length == 0)
             {
-                return string.Create(CultureInfo.InvariantCulture, $"The message of {message:O} came although the next time is {next.Min():O}: {schedule}.");
+                return string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The message of {message:O} came although the next time is {next.Min():O}: {schedule}."
+                );
             }
 
             next = [.. due.Select(time => time + schedule.Every)];
             next.UnionWith(schedule.SkipsMissed ? [] : due.SelectMany(time => Missed(time, message)));
         }
 
-        return Skipped(next, schedule.ReadAt).Contains(schedule.Next) ? null
+        return Skipped(next, schedule.ReadAt).Contains(schedule.Next)
+            ? null
             : string.Create(CultureInfo.InvariantCulture, $"The next time should be {next.Min():O}, but is {schedule.Next:O}: {schedule}.");
 
         IEnumerable<DateTimeOffset> Skipped(IEnumerable<DateTimeOffset> times, DateTimeOffset now) =>
@@ -48,7 +53,11 @@ public static class ScheduleChecker
         // What may be next when all times up to some moment were dealt with at once.
         IEnumerable<DateTimeOffset> Missed(DateTimeOffset time, DateTimeOffset now)
         {
-            for (DateTimeOffset after = time + schedule.Every; now - time > tolerance && after <= now + schedule.Every; after += schedule.Every)
+            for (
+                DateTimeOffset after = time + schedule.Every;
+                now - time > tolerance && after <= now + schedule.Every;
+                after += schedule.Every
+            )
             {
                 yield return after;
             }
@@ -64,9 +73,18 @@ public static class ScheduleChecker
 /// <param name="Next">What it told as its next time when the last of these messages was there.</param>
 /// <param name="ReadAt">When it told that, at the latest.</param>
 public sealed record ScheduleHistory(
-    DateTimeOffset First, TimeSpan Every, bool SkipsMissed, IReadOnlyList<DateTimeOffset> Messages, DateTimeOffset Next, DateTimeOffset ReadAt)
+    DateTimeOffset First,
+    TimeSpan Every,
+    bool SkipsMissed,
+    IReadOnlyList<DateTimeOffset> Messages,
+    DateTimeOffset Next,
+    DateTimeOffset ReadAt
+)
 {
     /// <inheritdoc/>
-    public override string ToString() => string.Create(
-        CultureInfo.InvariantCulture, $"first {First:HH:mm:ss.fff}, every {Every}, messages {string.Join(' ', Messages.Select(one => one.ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture)))}, next {Next:HH:mm:ss.fff}");
+    public override string ToString() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"first {First:HH:mm:ss.fff}, every {Every}, messages {string.Join(' ', Messages.Select(one => one.ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture)))}, next {Next:HH:mm:ss.fff}"
+        );
 }

@@ -38,13 +38,24 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
     /// <param name="wait">How long the service is to wait before it answers.</param>
     /// <param name="hangUp">The client's own cancellation.</param>
     /// <returns>Null if there was no answer, for whatever reason.</returns>
-    public Task<Reply?> PostAsync(int instance, string path, object body, string? key = null, TimeSpan wait = default, CancellationToken hangUp = default) =>
-        SendOnceAsync(instance, new ServiceCommand(HttpMethod.Post, path, body), key, wait, hangUp);
+    public Task<Reply?> PostAsync(
+        int instance,
+        string path,
+        object body,
+        string? key = null,
+        TimeSpan wait = default,
+        CancellationToken hangUp = default
+    ) => SendOnceAsync(instance, new ServiceCommand(HttpMethod.Post, path, body), key, wait, hangUp);
 
     /// <summary>Sends a command of any method.</summary>
     /// <returns>Null if there was no answer, for whatever reason.</returns>
     public Task<Reply?> SendOnceAsync(
-        int instance, ServiceCommand command, string? key = null, TimeSpan wait = default, CancellationToken hangUp = default)
+        int instance,
+        ServiceCommand command,
+        string? key = null,
+        TimeSpan wait = default,
+        CancellationToken hangUp = default
+    )
     {
         Interlocked.Increment(ref _operations);
         return SendAsync(instance, () => command.ToRequest(key), wait, hangUp);
@@ -58,7 +69,12 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
     /// <summary>Reads.</summary>
     /// <returns>Null if there was no answer.</returns>
     public Task<Reply?> GetAsync(int instance, string path, TimeSpan wait = default, HttpCondition? condition = null) =>
-        SendAsync(instance, () => new ServiceCommand(HttpMethod.Get, path, Body: null, condition).ToRequest(key: null), wait, CancellationToken.None);
+        SendAsync(
+            instance,
+            () => new ServiceCommand(HttpMethod.Get, path, Body: null, condition).ToRequest(key: null),
+            wait,
+            CancellationToken.None
+        );
 
     /// <summary>Sends a command under a key, and again through the other instances, until there is an answer that settles it.</summary>
     /// <param name="instance">Which instance, by turns.</param>
@@ -69,11 +85,23 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
     /// <param name="method">POST if left out.</param>
     /// <param name="wait">How long the service is to wait before it answers.</param>
     public Task<SettledReply> SettleAsync(
-        int instance, string path, object body, string key, CancellationToken giveUp, HttpMethod? method = null, TimeSpan wait = default) =>
-        SettleAsync(instance, new ServiceCommand(method ?? HttpMethod.Post, path, body), key, giveUp, wait);
+        int instance,
+        string path,
+        object body,
+        string key,
+        CancellationToken giveUp,
+        HttpMethod? method = null,
+        TimeSpan wait = default
+    ) => SettleAsync(instance, new ServiceCommand(method ?? HttpMethod.Post, path, body), key, giveUp, wait);
 
     /// <inheritdoc cref="SettleAsync(int, string, object, string, CancellationToken, HttpMethod, TimeSpan)"/>
-    public async Task<SettledReply> SettleAsync(int instance, ServiceCommand command, string key, CancellationToken giveUp, TimeSpan wait = default)
+    public async Task<SettledReply> SettleAsync(
+        int instance,
+        ServiceCommand command,
+        string key,
+        CancellationToken giveUp,
+        TimeSpan wait = default
+    )
     {
         Interlocked.Increment(ref _operations);
         Task<Reply?> SendOnceAsync() => SendAsync(instance, () => command.ToRequest(key), wait, CancellationToken.None);
@@ -126,7 +154,7 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
     /// <summary>Whether a command under a key is to be sent again after this answer, since it was not done yet or nobody knows.</summary>
     public static bool NeedsRepetition(Reply reply) =>
         reply.Status is HttpStatusCode.GatewayTimeout or HttpStatusCode.ServiceUnavailable or HttpStatusCode.RequestTimeout
-            || reply.Code == "idempotency-in-progress";
+        || reply.Code == "idempotency-in-progress";
 
     /// <summary>Waits a little, not as long as others.</summary>
     /// <param name="leastMs">The shortest, in milliseconds.</param>

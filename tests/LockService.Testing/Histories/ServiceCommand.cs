@@ -27,7 +27,10 @@ public sealed record ServiceCommand(HttpMethod Method, string Path, object? Body
         // A change has content, if only an empty one: otherwise HttpClient would send it again, unasked, when its connection ends.
         var request = new HttpRequestMessage(Method, new Uri(Path, UriKind.Relative))
         {
-            Content = Body is not null ? JsonContent.Create(Body) : Method == HttpMethod.Get ? null : new ByteArrayContent([]),
+            Content =
+                Body is not null ? JsonContent.Create(Body)
+                : Method == HttpMethod.Get ? null
+                : new ByteArrayContent([]),
         };
         if (key is not null)
         {

@@ -37,9 +37,11 @@ internal sealed class Tenure
     /// <summary>The grants of each lock in the order of their tokens. A lease that was given twice counts once, see <see cref="TokenChecker"/>.</summary>
     internal static IEnumerable<Tenure[]> ByLock(LockHistory history)
     {
-        ILookup<string, LockOperation> later = history.Operations.Where(operation => operation.Call != LockCall.Acquire).ToLookup(operation => operation.LeaseId);
-        return history.Operations
-            .Where(operation => operation is { Call: LockCall.Acquire, Outcome: CallOutcome.Done })
+        ILookup<string, LockOperation> later = history
+            .Operations.Where(operation => operation.Call != LockCall.Acquire)
+            .ToLookup(operation => operation.LeaseId);
+        return history
+            .Operations.Where(operation => operation is { Call: LockCall.Acquire, Outcome: CallOutcome.Done })
             .DistinctBy(grant => grant.LeaseId)
             .GroupBy(grant => grant.Lock)
             .Select(grants => grants.OrderBy(grant => grant.Token).Select(grant => new Tenure(grant, later[grant.LeaseId])).ToArray());
@@ -55,13 +57,18 @@ internal sealed class Tenure
     internal TimeSpan DeadlineWithout(LockOperation? doubted)
     {
         LockOperation[] changes =
-            [Grant, .. _renewals.Where(renewal => renewal.Outcome != CallOutcome.Refused && !ReferenceEquals(renewal, doubted))];
+        [
+            Grant,
+            .. _renewals.Where(renewal => renewal.Outcome != CallOutcome.Refused && !ReferenceEquals(renewal, doubted)),
+        ];
         return changes
             .Where(change => !changes.Any(next => next.Outcome == CallOutcome.Done && next.Invoked > change.Completed))
             .Min(change => change.Deadline);
     }
 
     /// <summary>Whether the lease may have been released before the operation was over.</summary>
-    internal bool MayBeReleasedBefore(LockOperation operation) => _releases.Any(release =>
-        !ReferenceEquals(release, operation) && release.Outcome != CallOutcome.Refused && release.Invoked < operation.Completed);
+    internal bool MayBeReleasedBefore(LockOperation operation) =>
+        _releases.Any(release =>
+            !ReferenceEquals(release, operation) && release.Outcome != CallOutcome.Refused && release.Invoked < operation.Completed
+        );
 }

@@ -12,19 +12,32 @@ public static class TokenChecker
         var violations = new List<string>();
         int compared = 0;
         LockOperation[] grants = [.. history.Operations.Where(o => o is { Call: LockCall.Acquire, Outcome: CallOutcome.Done })];
-        violations.AddRange(grants.GroupBy(grant => grant.LeaseId).Where(same => same.Count() > 1)
-            .Select(same => $"One lease was given to two callers: {string.Join("; ", same)}."));
+        violations.AddRange(
+            grants
+                .GroupBy(grant => grant.LeaseId)
+                .Where(same => same.Count() > 1)
+                .Select(same => $"One lease was given to two callers: {string.Join("; ", same)}.")
+        );
         var tokens = grants.DistinctBy(grant => grant.LeaseId).ToDictionary(grant => grant.LeaseId, grant => grant.Token);
-        violations.AddRange(history.Operations
-            .Where(o => o is { Call: LockCall.Renew, Outcome: CallOutcome.Done } && tokens.TryGetValue(o.LeaseId, out long token) && token != o.Token)
-            .Select(renewal => $"The token of a lease changed from {tokens[renewal.LeaseId]}: {renewal}."));
+        violations.AddRange(
+            history
+                .Operations.Where(o =>
+                    o is { Call: LockCall.Renew, Outcome: CallOutcome.Done }
+                    && tokens.TryGetValue(o.LeaseId, out long token)
+                    && token != o.Token
+                )
+                .Select(renewal => $"The token of a lease changed from {tokens[renewal.LeaseId]}: {renewal}.")
+        );
 
         foreach (LockOperation[] ofLock in grants.GroupBy(grant => grant.Lock).Select(group => group.ToArray()))
         {
             compared += ofLock.Length;
-            violations.AddRange(ofLock.GroupBy(grant => grant.Token)
-                .Where(same => same.DistinctBy(grant => grant.LeaseId).Count() > 1 && same.Any(grant => !grant.Shared))
-                .Select(same => $"One token was given with two leases: {string.Join("; ", same)}."));
+            violations.AddRange(
+                ofLock
+                    .GroupBy(grant => grant.Token)
+                    .Where(same => same.DistinctBy(grant => grant.LeaseId).Count() > 1 && same.Any(grant => !grant.Shared))
+                    .Select(same => $"One token was given with two leases: {string.Join("; ", same)}.")
+            );
             violations.AddRange(Falling(ofLock));
         }
 
@@ -44,7 +57,8 @@ public static class TokenChecker
             {
                 LockOperation before = answered[next];
                 highest = highest is null || before.Token > highest.Token ? before : highest;
-                highestExclusive = !before.Shared && (highestExclusive is null || before.Token > highestExclusive.Token) ? before : highestExclusive;
+                highestExclusive =
+                    !before.Shared && (highestExclusive is null || before.Token > highestExclusive.Token) ? before : highestExclusive;
             }
 
             if ((grant.Shared ? highestExclusive : highest) is { } earlier && earlier.Token >= grant.Token)

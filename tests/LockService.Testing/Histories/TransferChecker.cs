@@ -53,8 +53,12 @@ public static class TransferChecker
                 present[account] = value;
             }
 
-            violations.AddRange(same.Where(transfer => transfer.Told.Count == accounts && transfer.Told.Values.Sum() != sum)
-                .Select(transfer => $"The accounts had {transfer.Told.Values.Sum()} after change {same.Key}, and not {sum}: {string.Join(", ", transfer.Told)}."));
+            violations.AddRange(
+                same.Where(transfer => transfer.Told.Count == accounts && transfer.Told.Values.Sum() != sum)
+                    .Select(transfer =>
+                        $"The accounts had {transfer.Told.Values.Sum()} after change {same.Key}, and not {sum}: {string.Join(", ", transfer.Told)}."
+                    )
+            );
             number = same.Key;
         }
 

@@ -29,9 +29,10 @@ public static class WorkChecker
             }
         }
 
-        return new CheckReport("partitions", violations, new Dictionary<string, double>
-        {
-            ["assignments"] = all.Count, ["members"] = all.DistinctBy(span => span.Member).Count(),
-        });
+        return new CheckReport(
+            "partitions",
+            violations,
+            new Dictionary<string, double> { ["assignments"] = all.Count, ["members"] = all.DistinctBy(span => span.Member).Count() }
+        );
     }
 }

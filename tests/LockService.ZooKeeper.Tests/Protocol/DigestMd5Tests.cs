@@ -9,7 +9,9 @@ public sealed class DigestMd5Tests
     [Fact]
     public void Names_with_quotes_and_backslashes_are_quoted_and_the_proof_covers_them_plain()
     {
-        byte[] challenge = Encoding.ASCII.GetBytes("realm=\"zk-sasl-md5\",nonce=\"a\\\"b\\\\c\",charset=utf-8,algorithm=md5-sess,qop=\"auth-int,auth\"");
+        byte[] challenge = Encoding.ASCII.GetBytes(
+            "realm=\"zk-sasl-md5\",nonce=\"a\\\"b\\\\c\",charset=utf-8,algorithm=md5-sess,qop=\"auth-int,auth\""
+        );
         var digest = new DigestMd5(new UserPassword("a\"b\\", "pw"), challenge, "client");
 
         string response = Encoding.ASCII.GetString(digest.Response());
@@ -25,8 +27,8 @@ public sealed class DigestMd5Tests
     [InlineData("realm=\"r\",algorithm=md5-sess")]
     [InlineData("nonce=\"n\",algorithm=md5")]
     [InlineData("nonce=\"n\",algorithm=md5-sess,qop=\"auth-conf\"")]
-    public void A_challenge_for_something_else_is_refused(string challenge) => Assert.Throws<ProtocolException>(() =>
-        new DigestMd5(new UserPassword("u", "p"), Encoding.ASCII.GetBytes(challenge), "client"));
+    public void A_challenge_for_something_else_is_refused(string challenge) =>
+        Assert.Throws<ProtocolException>(() => new DigestMd5(new UserPassword("u", "p"), Encoding.ASCII.GetBytes(challenge), "client"));
 
     [Fact]
     public void The_id_of_a_digest_user_is_the_servers_own() =>
@@ -40,7 +42,9 @@ public sealed class DigestMd5Tests
         new AuthMessage("digest", new UserPassword("bob", "pw").ToBytes()).WriteTo(writer);
 
         Assert.Equal(
-            TestVectorTests.Hex("00000020 fffffffc 00000064 00000000 00000006 646967657374 00000006 626f623a7077"), writer.Written.ToArray());
+            TestVectorTests.Hex("00000020 fffffffc 00000064 00000000 00000006 646967657374 00000006 626f623a7077"),
+            writer.Written.ToArray()
+        );
     }
 
     [Theory]

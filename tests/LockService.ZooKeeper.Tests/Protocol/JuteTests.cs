@@ -7,8 +7,7 @@ namespace LockService.ZooKeeper.Tests.Protocol;
 
 public sealed class JuteTests(ITestOutputHelper output)
 {
-    private static readonly MultiMessage s_twoDeletions =
-        new(new Chroot(""), [.. new Transaction().Delete("/a").Delete("/b").Parts]);
+    private static readonly MultiMessage s_twoDeletions = new(new Chroot(""), [.. new Transaction().Delete("/a").Delete("/b").Parts]);
 
     [Fact]
     public void What_was_written_reads_back()

@@ -55,7 +55,8 @@ public sealed class TestVectorTests
         AssertFrame(
             "00000032 00000001 0000000f 00000002 2f61 00000001 78 00000001 0000001f 00000005 776f726c64 00000006 616e796f6e65 00000003",
             1,
-            new CreateMessage(s_noChroot, "/a", "x"u8.ToArray(), CreateMode.EphemeralSequential, Acl.Open, 0));
+            new CreateMessage(s_noChroot, "/a", "x"u8.ToArray(), CreateMode.EphemeralSequential, Acl.Open, 0)
+        );
 
     [Fact]
     public void An_exists_with_a_watch() =>
@@ -73,12 +74,12 @@ public sealed class TestVectorTests
         AssertFrame<MultiMessage, TransactionResult>(
             "00000037 00000004 0000000e 0000000d00ffffffff 00000002 2f61 00000005 0000000200ffffffff 00000002 2f61 ffffffff ffffffff01ffffffff",
             4,
-            new MultiMessage(s_noChroot, [.. transaction.Parts]));
+            new MultiMessage(s_noChroot, [.. transaction.Parts])
+        );
     }
 
     [Fact]
-    public void A_close_of_the_session() =>
-        AssertFrame<CloseSessionMessage, Nothing>("00000008 00000005 fffffff5", 5, default);
+    public void A_close_of_the_session() => AssertFrame<CloseSessionMessage, Nothing>("00000008 00000005 fffffff5", 5, default);
 
     [Fact]
     public void The_reply_to_a_multi_that_failed_at_its_check()
@@ -101,7 +102,8 @@ public sealed class TestVectorTests
         return ConnectResponse.ReadFrom(ref reader);
     }
 
-    private static void AssertFrame(string hex, int xid, CreateMessage message) => AssertFrame<CreateMessage, CreatedNode>(hex, xid, message);
+    private static void AssertFrame(string hex, int xid, CreateMessage message) =>
+        AssertFrame<CreateMessage, CreatedNode>(hex, xid, message);
 
     internal static void AssertFrame<TMessage, TReply>(string hex, int xid, TMessage message)
         where TMessage : struct, IMessage<TReply>

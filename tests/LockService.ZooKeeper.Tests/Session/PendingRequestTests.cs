@@ -16,7 +16,9 @@ public sealed class PendingRequestTests
         using var lasting = new CancellationTokenSource();
         var queue = new RequestQueue(10, 10, TimeProvider.System);
         PendingRequest<CloseSessionMessage, Nothing>[] requests =
-            [.. Enumerable.Range(0, Rounds).Select(_ => new PendingRequest<CloseSessionMessage, Nothing>(default, null))];
+        [
+            .. Enumerable.Range(0, Rounds).Select(_ => new PendingRequest<CloseSessionMessage, Nothing>(default, null)),
+        ];
         int registering = -1;
         int answered = -1;
         var session = new Thread(() =>
@@ -36,13 +38,18 @@ public sealed class PendingRequestTests
                 Volatile.Write(ref answered, round);
             }
         })
-        { IsBackground = true };
+        {
+            IsBackground = true,
+        };
         session.Start();
         for (int round = 0; round < Rounds; round++)
         {
             Volatile.Write(ref registering, round);
             requests[round].CancelWith(queue, lasting.Token);
-            Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref answered) == round, Eventually.DefaultDeadline), "the session's thread goes on");
+            Assert.True(
+                SpinWait.SpinUntil(() => Volatile.Read(ref answered) == round, Eventually.DefaultDeadline),
+                "the session's thread goes on"
+            );
         }
 
         await lasting.CancelAsync();

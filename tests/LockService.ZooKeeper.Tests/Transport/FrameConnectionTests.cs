@@ -86,7 +86,9 @@ public sealed class FrameConnectionTests : IDisposable
         using var connection = new FrameConnection(server, 1024, TimeProvider.System);
         connection.Abort();
 
-        SocketException failure = Assert.Throws<SocketException>(() => connection.Open(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(10), tls: null));
+        SocketException failure = Assert.Throws<SocketException>(() =>
+            connection.Open(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(10), tls: null)
+        );
 
         Assert.Equal(SocketError.OperationAborted, failure.SocketErrorCode);
     }

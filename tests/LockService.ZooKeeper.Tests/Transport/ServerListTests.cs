@@ -77,10 +77,10 @@ public sealed class ServerListTests
 
         Assert.Equal(s_one, Next(servers).Server.EndPoint.Address);
         SocketException failure = Assert.Throws<SocketException>(() => Next(Servers("b:1", _ =>
-        {
-            release.Wait();
-            return [];
-        })));
+                {
+                    release.Wait();
+                    return [];
+                })));
         Assert.Equal(SocketError.TimedOut, failure.SocketErrorCode);
         release.Set();
     }

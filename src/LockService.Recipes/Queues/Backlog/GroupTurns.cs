@@ -9,8 +9,9 @@ internal sealed class GroupTurns
     /// <summary>Messages that wait behind others. Further ones are not looked for, so that a long queue of a few groups does not fill the memory.</summary>
     private const int MaxWaiting = 10_000;
 
-    private static readonly Comparer<MessageName> s_order = Comparer<MessageName>.Create((one, other) =>
-        one.Priority != other.Priority ? other.Priority.CompareTo(one.Priority) : one.Number.CompareTo(other.Number));
+    private static readonly Comparer<MessageName> s_order = Comparer<MessageName>.Create(
+        (one, other) => one.Priority != other.Priority ? other.Priority.CompareTo(one.Priority) : one.Number.CompareTo(other.Number)
+    );
 
     /// <summary>The groups of which a message is offered, or on lease, or comes back later; and those that wait for it.</summary>
     private readonly Dictionary<string, SortedDictionary<MessageName, ReadyMessage>> _waiting = [];
@@ -49,7 +50,11 @@ internal sealed class GroupTurns
     /// <returns>The next one; null if none is known.</returns>
     internal ReadyMessage? End(MessageName name)
     {
-        if (name.Group is not { } group || !_waiting.TryGetValue(group, out SortedDictionary<MessageName, ReadyMessage>? others) || others.Count == 0)
+        if (
+            name.Group is not { } group
+            || !_waiting.TryGetValue(group, out SortedDictionary<MessageName, ReadyMessage>? others)
+            || others.Count == 0
+        )
         {
             _waiting.Remove(name.Group ?? "");
             return null;

@@ -65,7 +65,10 @@ internal sealed class KnownQueue(string name, QueueServices services)
     internal async Task<KnownTail?> FindAsync(ZooKeeperClient client, CancellationToken cancellation)
     {
         KnownTail? before = Tail;
-        if (await QueueTree.FindAsync(services.Reads, client, services.Options.Root, name, latest: true, cancellation).ConfigureAwait(false) is var (tree, tail))
+        if (
+            await QueueTree.FindAsync(services.Reads, client, services.Options.Root, name, latest: true, cancellation).ConfigureAwait(false)
+            is var (tree, tail)
+        )
         {
             var found = new KnownTail(tree, tail.Stat.Version, TailRecord.Parse(tail.Data));
             Learn(found);

@@ -15,22 +15,38 @@ internal sealed class QueueListing(QueueServices services)
         services.Store.ReadAsync((client, token) => ReadAsync(client, name, latest: true, token), cancellation);
 
     /// <summary>Finds the queues of a page, in the order of their names. Sees every change acknowledged before.</summary>
-    internal Task<Page<QueueState>> ReadAsync(ListPage page, CancellationToken cancellation) => services.Store.ReadAsync(
-        (client, token) => page.ReadAsync(
-            services.Reads,
-            client,
-            QueueTree.Pointers(services.Options.Root),
-            names => names.Chunk(page.ReadAtOnce).ToAsyncEnumerable().SelectMany(async (some, stop) =>
-                (await Task.WhenAll(some.Select(name => ReadAsync(client, name, latest: false, stop))).ConfigureAwait(false)).OfType<QueueState>()),
-            queue => queue.Name,
-            token),
-        cancellation);
+    internal Task<Page<QueueState>> ReadAsync(ListPage page, CancellationToken cancellation) =>
+        services.Store.ReadAsync(
+            (client, token) =>
+                page.ReadAsync(
+                    services.Reads,
+                    client,
+                    QueueTree.Pointers(services.Options.Root),
+                    names =>
+                        names
+                            .Chunk(page.ReadAtOnce)
+                            .ToAsyncEnumerable()
+                            .SelectMany(
+                                async (some, stop) =>
+                                    (
+                                        await Task.WhenAll(some.Select(name => ReadAsync(client, name, latest: false, stop)))
+                                            .ConfigureAwait(false)
+                                    ).OfType<QueueState>()
+                            ),
+                    queue => queue.Name,
+                    token
+                ),
+            cancellation
+        );
 
     /// <returns>Null if there is no such queue, or its nodes are not ours.</returns>
     private async Task<QueueState?> ReadAsync(ZooKeeperClient client, string name, bool latest, CancellationToken cancellation)
     {
-        if (await QueueTree.FindAsync(services.Reads, client, services.Options.Root, name, latest, cancellation).ConfigureAwait(false) is not var (tree, tail)
-            || TailRecord.TryParse(tail.Data) is not { } record)
+        if (
+            await QueueTree.FindAsync(services.Reads, client, services.Options.Root, name, latest, cancellation).ConfigureAwait(false)
+                is not var (tree, tail)
+            || TailRecord.TryParse(tail.Data) is not { } record
+        )
         {
             return null;
         }
@@ -42,7 +58,8 @@ internal sealed class QueueListing(QueueServices services)
         IEnumerable<SegmentName> heads = segments
             .Where(segment => sizes.Of(Shelf.Messages, segment) > sizes.Of(Shelf.Dead, segment))
             .DistinctBy(segment => segment.Priority);
-        Stat?[] oldest = await Task.WhenAll(heads.Select(segment => FindOldestAsync(client, tree, segment, cancellation))).ConfigureAwait(false);
+        Stat?[] oldest = await Task.WhenAll(heads.Select(segment => FindOldestAsync(client, tree, segment, cancellation)))
+            .ConfigureAwait(false);
         return new QueueState(name, record.Settings)
         {
             IsPaused = record.IsPaused,
@@ -50,7 +67,9 @@ internal sealed class QueueListing(QueueServices services)
             Delayed = Count(MessageState.Delayed),
             Leased = Count(MessageState.Leased),
             DeadLettered = Count(MessageState.Dead),
-            OldestAge = oldest.Min(message => message?.CreatedAt) is { } at ? TimeSpan.FromMilliseconds(Math.Max(0, services.Time.WallMs - at)) : null,
+            OldestAge = oldest.Min(message => message?.CreatedAt) is { } at
+                ? TimeSpan.FromMilliseconds(Math.Max(0, services.Time.WallMs - at))
+                : null,
         };
     }
 
@@ -59,6 +78,8 @@ internal sealed class QueueListing(QueueServices services)
     {
         SegmentContent content = await new QueueReader(services.Reads, client, tree).ReadAsync(segment, cancellation).ConfigureAwait(false);
         MessageName[] alive = [.. content.On(Shelf.Messages).Except(content.On(Shelf.Dead))];
-        return alive.Length == 0 ? null : await client.ExistsAsync(tree.Message(alive.MinBy(name => name.Number)), cancellation).ConfigureAwait(false);
+        return alive.Length == 0
+            ? null
+            : await client.ExistsAsync(tree.Message(alive.MinBy(name => name.Number)), cancellation).ConfigureAwait(false);
     }
 }

@@ -13,8 +13,11 @@ internal sealed class QueueReader(SharedReads reads, ZooKeeperClient client, Que
 
     /// <summary>Reads on the present session, as often as it takes.</summary>
     internal static Task<T> RunAsync<T>(
-        QueueServices services, QueueTree tree, Func<QueueReader, CancellationToken, Task<T>> read, CancellationToken cancellation) =>
-        services.Store.ReadAsync((client, token) => read(new QueueReader(services.Reads, client, tree), token), cancellation);
+        QueueServices services,
+        QueueTree tree,
+        Func<QueueReader, CancellationToken, Task<T>> read,
+        CancellationToken cancellation
+    ) => services.Store.ReadAsync((client, token) => read(new QueueReader(services.Reads, client, tree), token), cancellation);
 
     /// <summary>The segments of a shelf, in the order in which their messages leave.</summary>
     internal async Task<SegmentName[]> ListAsync(Shelf shelf, CancellationToken cancellation)
@@ -22,8 +25,11 @@ internal sealed class QueueReader(SharedReads reads, ZooKeeperClient client, Que
         DirectoryListing? listed = await reads.ListAsync(client, tree.Shelf(shelf), latest: false, cancellation).ConfigureAwait(false);
         return
         [
-            .. (listed?.Names ?? []).Select(SegmentName.Parse).OfType<SegmentName>()
-                .OrderByDescending(segment => segment.Priority).ThenBy(segment => segment.Index),
+            .. (listed?.Names ?? [])
+                .Select(SegmentName.Parse)
+                .OfType<SegmentName>()
+                .OrderByDescending(segment => segment.Priority)
+                .ThenBy(segment => segment.Index),
         ];
     }
 
@@ -32,7 +38,9 @@ internal sealed class QueueReader(SharedReads reads, ZooKeeperClient client, Que
     {
         var sizes = new Dictionary<(Shelf, SegmentName), int>();
         IEnumerable<(Shelf Shelf, SegmentName Segment)> directories =
-            from shelf in shelves.Length == 0 ? s_all : shelves from segment in segments select (shelf, segment);
+            from shelf in shelves.Length == 0 ? s_all : shelves
+            from segment in segments
+            select (shelf, segment);
         foreach ((Shelf Shelf, SegmentName Segment)[] chunk in directories.Chunk(SizesAtOnce))
         {
             string[] paths = [.. chunk.Select(directory => tree.Segment(directory.Shelf, directory.Segment))];
@@ -58,9 +66,14 @@ internal sealed class QueueReader(SharedReads reads, ZooKeeperClient client, Que
     }
 
     /// <summary>Reads the deliveries of messages; those without one are left out.</summary>
-    internal async Task<IEnumerable<SeenDelivery>> ReadDeliveriesAsync(IReadOnlyCollection<MessageName> names, CancellationToken cancellation)
+    internal async Task<IEnumerable<SeenDelivery>> ReadDeliveriesAsync(
+        IReadOnlyCollection<MessageName> names,
+        CancellationToken cancellation
+    )
     {
-        NodeData?[] found = await reads.GetDataAsync(client, [.. names.Select(tree.Delivery)], latest: false, cancellation).ConfigureAwait(false);
+        NodeData?[] found = await reads
+            .GetDataAsync(client, [.. names.Select(tree.Delivery)], latest: false, cancellation)
+            .ConfigureAwait(false);
         return names.Zip(found, SeenDelivery.From).OfType<SeenDelivery>();
     }
 
@@ -88,10 +101,13 @@ internal sealed class QueueReader(SharedReads reads, ZooKeeperClient client, Que
             }
 
             // With another priority it has another id, and may get one between two looks.
-            NodeData? node = (await reads.GetDataAsync(client, [Deduplication.PathOfMoved(tree, messageId)], latest: false, cancellation).ConfigureAwait(false))[0];
+            NodeData? node = (
+                await reads
+                    .GetDataAsync(client, [Deduplication.PathOfMoved(tree, messageId)], latest: false, cancellation)
+                    .ConfigureAwait(false)
+            )[0];
             moved = node is null ? null : Deduplication.Parse(node.Data)?.MessageId;
-        }
-        while (moved is not null && moved != last);
+        } while (moved is not null && moved != last);
 
         return null;
     }
@@ -99,13 +115,18 @@ internal sealed class QueueReader(SharedReads reads, ZooKeeperClient client, Que
     /// <summary>Whether a message is still in the queue. One that has had its time is only there while a consumer has it, or as a dead letter.</summary>
     private async Task<bool> HasAsync(string messageId, long now, CancellationToken cancellation)
     {
-        if (DeliveryId.MessageOf(tree.Life, messageId) is not { } name || await client.ExistsAsync(tree.Message(name), cancellation).ConfigureAwait(false) is null)
+        if (
+            DeliveryId.MessageOf(tree.Life, messageId) is not { } name
+            || await client.ExistsAsync(tree.Message(name), cancellation).ConfigureAwait(false) is null
+        )
         {
             return false;
         }
 
         return !name.HasExpired(now)
-            || (await ReadDeliveriesAsync([name], cancellation).ConfigureAwait(false)).Any(delivery => delivery.Record.State is DeliveryState.Leased or DeliveryState.Dead);
+            || (await ReadDeliveriesAsync([name], cancellation).ConfigureAwait(false)).Any(delivery =>
+                delivery.Record.State is DeliveryState.Leased or DeliveryState.Dead
+            );
     }
 
     /// <summary>Reads the messages of a segment that can be leased.</summary>
@@ -116,7 +137,8 @@ internal sealed class QueueReader(SharedReads reads, ZooKeeperClient client, Que
         return
         [
             .. content.On(Shelf.Messages).Except(content.On(Shelf.Deliveries)).Select(name => new ReadyMessage(name, null)),
-            .. returned.Where(delivery => delivery.Record.State == DeliveryState.Returned)
+            .. returned
+                .Where(delivery => delivery.Record.State == DeliveryState.Returned)
                 .Select(delivery => new ReadyMessage(delivery.Name, delivery)),
         ];
     }

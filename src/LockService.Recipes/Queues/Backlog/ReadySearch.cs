@@ -15,13 +15,18 @@ internal sealed class ReadySearch(QueueReader reader)
     /// <param name="cancellation">Gives up.</param>
     /// <returns>The ready messages of the segment, and the number below which every ready message is known now.</returns>
     internal async Task<(IReadOnlyList<ReadyMessage> Ready, long Bound)> FindNextAsync(
-        int priority, long bound, long next, CancellationToken cancellation)
+        int priority,
+        long bound,
+        long next,
+        CancellationToken cancellation
+    )
     {
         SegmentName first = new MessageName(priority, bound, 0).Segment;
         SegmentName last = new MessageName(priority, next - 1, 0).Segment;
-        IReadOnlyList<SegmentName> candidates = last.Index - first.Index < Few
-            ? [.. Enumerable.Range(0, (int)(last.Index - first.Index) + 1).Select(i => first with { Index = first.Index + i })]
-            : await FindFilledAsync(first, last, cancellation).ConfigureAwait(false);
+        IReadOnlyList<SegmentName> candidates =
+            last.Index - first.Index < Few
+                ? [.. Enumerable.Range(0, (int)(last.Index - first.Index) + 1).Select(i => first with { Index = first.Index + i })]
+                : await FindFilledAsync(first, last, cancellation).ConfigureAwait(false);
         foreach (SegmentName segment in candidates)
         {
             IReadOnlyList<ReadyMessage> ready = await reader.ReadReadyAsync(segment, cancellation).ConfigureAwait(false);
@@ -41,9 +46,15 @@ internal sealed class ReadySearch(QueueReader reader)
     private async Task<IReadOnlyList<SegmentName>> FindFilledAsync(SegmentName first, SegmentName last, CancellationToken cancellation)
     {
         SegmentName[] segments = await reader.ListAsync(Shelf.Messages, cancellation).ConfigureAwait(false);
-        foreach (SegmentName[] chunk in segments.Where(segment => segment.Priority == first.Priority && segment.Index >= first.Index).Chunk(SizesAtOnce))
+        foreach (
+            SegmentName[] chunk in segments
+                .Where(segment => segment.Priority == first.Priority && segment.Index >= first.Index)
+                .Chunk(SizesAtOnce)
+        )
         {
-            SegmentSizes sizes = await reader.ReadSizesAsync(chunk, cancellation, Shelf.Messages, Shelf.Deliveries, Shelf.Returned).ConfigureAwait(false);
+            SegmentSizes sizes = await reader
+                .ReadSizesAsync(chunk, cancellation, Shelf.Messages, Shelf.Deliveries, Shelf.Returned)
+                .ConfigureAwait(false);
             SegmentName[] found = [.. chunk.Where(segment => sizes.Of(MessageState.Ready, segment) > 0 || segment.Index >= last.Index)];
             if (found.Length > 0)
             {

@@ -25,7 +25,10 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
     private const int MaxNews = 1_000;
 
     private readonly Lock _gate = new();
-    private readonly SortedDictionary<long, ReadyMessage>[] _ready = [.. Enumerable.Range(0, MessageName.Priorities).Select(_ => new SortedDictionary<long, ReadyMessage>())];
+    private readonly SortedDictionary<long, ReadyMessage>[] _ready =
+    [
+        .. Enumerable.Range(0, MessageName.Priorities).Select(_ => new SortedDictionary<long, ReadyMessage>()),
+    ];
     private readonly long[] _bound = new long[MessageName.Priorities];
     private readonly long[] _next = new long[MessageName.Priorities];
     private readonly GroupTurns _groups = new();
@@ -55,20 +58,25 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
     /// <param name="messages">The messages.</param>
     /// <param name="done">Those for which their groups wait no more.</param>
     /// <param name="zxid">The transaction.</param>
-    internal void Returned(string life, IReadOnlyList<ReadyMessage> messages, IReadOnlyList<MessageName> done, long zxid) => Hear(
-        () =>
-        {
-            if (Tail?.Tree.Life == life)
+    internal void Returned(string life, IReadOnlyList<ReadyMessage> messages, IReadOnlyList<MessageName> done, long zxid) =>
+        Hear(
+            () =>
             {
-                done.ToList().ForEach(OfferNext);
-                messages.Where(message => message.LeadsGroup || message.Name.Number < _bound[message.Name.Priority]).ToList().ForEach(Add);
-            }
-        },
-        returnedIn: zxid);
+                if (Tail?.Tree.Life == life)
+                {
+                    done.ToList().ForEach(OfferNext);
+                    messages
+                        .Where(message => message.LeadsGroup || message.Name.Number < _bound[message.Name.Priority])
+                        .ToList()
+                        .ForEach(Add);
+                }
+            },
+            returnedIn: zxid
+        );
 
     /// <summary>The tail and the count of returns were read behind a watch.</summary>
-    internal void Seen(ZooKeeperClient client, KnownTail tail, int returns) => Hear(
-        () =>
+    internal void Seen(ZooKeeperClient client, KnownTail tail, int returns) =>
+        Hear(() =>
         {
             // This instance may have returned messages between that reading and now. Then as many returns of others are not noticed here, but by the
             // next refresh, which waits for its answer.
@@ -190,7 +198,8 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
         }
 
         var search = new ReadySearch(new QueueReader(services.Reads, client, tail.Tree));
-        (IReadOnlyList<ReadyMessage> ready, long bound) = await search.FindNextAsync(priority, _bound[priority], _next[priority], cancellation)
+        (IReadOnlyList<ReadyMessage> ready, long bound) = await search
+            .FindNextAsync(priority, _bound[priority], _next[priority], cancellation)
             .ConfigureAwait(false);
         await FindOccupiedAsync(client, tail.Tree, ready, cancellation).ConfigureAwait(false);
         foreach (ReadyMessage message in ready.OrderBy(message => message.Name.Number))
@@ -204,7 +213,8 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
     }
 
     /// <summary>Whether anything is known of the queue, by this session.</summary>
-    private bool Knows(ZooKeeperClient client, KnownTail tail) => client == _client && Tail?.Tree.Life == tail.Tree.Life && _returnsSeen is not null;
+    private bool Knows(ZooKeeperClient client, KnownTail tail) =>
+        client == _client && Tail?.Tree.Life == tail.Tree.Life && _returnsSeen is not null;
 
     private void Foresee(TailRecord tail)
     {
@@ -225,7 +235,13 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
                 _bound[priority]++;
                 if (message.Delay == TimeSpan.Zero)
                 {
-                    Add(new ReadyMessage(message.Name, null, _bodyBytes < MaxBodyBytes ? new MessageContent(message.Body, committedAtMs, message.GroupId) : null));
+                    Add(
+                        new ReadyMessage(
+                            message.Name,
+                            null,
+                            _bodyBytes < MaxBodyBytes ? new MessageContent(message.Body, committedAtMs, message.GroupId) : null
+                        )
+                    );
                 }
             }
         }
@@ -235,10 +251,20 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
     /// Finds the groups that wait for a message: it may lie in any segment. If it is ready it is offered at once, since more of its group may lie before it than
     /// are looked past.
     /// </summary>
-    private async Task FindOccupiedAsync(ZooKeeperClient client, QueueTree tree, IReadOnlyList<ReadyMessage> ready, CancellationToken cancellation)
+    private async Task FindOccupiedAsync(
+        ZooKeeperClient client,
+        QueueTree tree,
+        IReadOnlyList<ReadyMessage> ready,
+        CancellationToken cancellation
+    )
     {
-        MessageName[] unknown = [.. ready.Select(message => message.Name).Where(name => !_groups.Knows(name)).DistinctBy(name => name.Group)];
-        NodeData?[] found = await services.Reads.GetDataAsync(client, [.. unknown.Select(tree.Group)], latest: false, cancellation).ConfigureAwait(false);
+        MessageName[] unknown =
+        [
+            .. ready.Select(message => message.Name).Where(name => !_groups.Knows(name)).DistinctBy(name => name.Group),
+        ];
+        NodeData?[] found = await services
+            .Reads.GetDataAsync(client, [.. unknown.Select(tree.Group)], latest: false, cancellation)
+            .ConfigureAwait(false);
         var awaited = new List<MessageName>();
         foreach ((MessageName name, NodeData? node) in unknown.Zip(found))
         {
@@ -249,8 +275,10 @@ internal sealed class ReadyWindow(KnownQueue queue, QueueServices services)
             }
         }
 
-        IEnumerable<SeenDelivery> deliveries = awaited.Count == 0 ? []
-            : await new QueueReader(services.Reads, client, tree).ReadDeliveriesAsync(awaited, cancellation).ConfigureAwait(false);
+        IEnumerable<SeenDelivery> deliveries =
+            awaited.Count == 0
+                ? []
+                : await new QueueReader(services.Reads, client, tree).ReadDeliveriesAsync(awaited, cancellation).ConfigureAwait(false);
         foreach (SeenDelivery back in deliveries.Where(delivery => delivery.Record is { State: DeliveryState.Returned, LeadsGroup: true }))
         {
             Add(new ReadyMessage(back.Name, back));

@@ -6,11 +6,14 @@ internal sealed class SegmentContent(IReadOnlyList<IReadOnlyCollection<MessageNa
     internal IReadOnlyCollection<MessageName> On(Shelf shelf) => shelves[(int)shelf];
 
     /// <summary>The messages in a state, in the order in which they leave.</summary>
-    internal IEnumerable<MessageName> In(MessageState state) => (state switch
-    {
-        MessageState.Ready => On(Shelf.Messages).Except(On(Shelf.Deliveries)).Union(On(Shelf.Returned)),
-        MessageState.Delayed => On(Shelf.Delayed),
-        MessageState.Dead => On(Shelf.Dead),
-        _ => On(Shelf.Deliveries).Except(On(Shelf.Returned)).Except(On(Shelf.Delayed)).Except(On(Shelf.Dead)),
-    }).OrderBy(name => name.Number);
+    internal IEnumerable<MessageName> In(MessageState state) =>
+        (
+            state switch
+            {
+                MessageState.Ready => On(Shelf.Messages).Except(On(Shelf.Deliveries)).Union(On(Shelf.Returned)),
+                MessageState.Delayed => On(Shelf.Delayed),
+                MessageState.Dead => On(Shelf.Dead),
+                _ => On(Shelf.Deliveries).Except(On(Shelf.Returned)).Except(On(Shelf.Delayed)).Except(On(Shelf.Dead)),
+            }
+        ).OrderBy(name => name.Number);
 }

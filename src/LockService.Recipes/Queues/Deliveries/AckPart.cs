@@ -14,8 +14,8 @@ internal sealed class AckPart(
     string queue,
     QueueServices services,
     DeliveryMoves moves,
-    Func<Deadline, Task<(QueueTree Tree, IReadOnlyDictionary<DeliveryId, SeenDelivery> Held)?>> find)
-    : TransactionParticipant($"{QueueTree.New(services.Options.Root, queue).Pointer}/leases")
+    Func<Deadline, Task<(QueueTree Tree, IReadOnlyDictionary<DeliveryId, SeenDelivery> Held)?>> find
+) : TransactionParticipant($"{QueueTree.New(services.Options.Root, queue).Pointer}/leases")
 {
     private readonly List<DeliveryMove> _moves = [];
     private (QueueTree Tree, IReadOnlyDictionary<DeliveryId, SeenDelivery> Held)? _found;
@@ -28,7 +28,11 @@ internal sealed class AckPart(
     {
         foreach (string leaseId in leaseIds)
         {
-            if (DeliveryId.Parse(leaseId) is not { } id || _found?.Held.TryGetValue(id, out SeenDelivery? held) != true || _moves.Exists(move => move.Name == held!.Name))
+            if (
+                DeliveryId.Parse(leaseId) is not { } id
+                || _found?.Held.TryGetValue(id, out SeenDelivery? held) != true
+                || _moves.Exists(move => move.Name == held!.Name)
+            )
             {
                 return false;
             }

@@ -9,14 +9,10 @@ namespace LockService.Recipes.Queueing.Deliveries;
 internal readonly record struct DeliveryMove(MessageName Name, SeenDelivery? Before, DeliveryRecord? To)
 {
     internal DeliveryMove(ReadyMessage ready, DeliveryRecord? to)
-        : this(ready.Name, ready.Delivery, to)
-    {
-    }
+        : this(ready.Name, ready.Delivery, to) { }
 
     internal DeliveryMove(SeenDelivery seen, DeliveryRecord? to)
-        : this(seen.Name, seen, to)
-    {
-    }
+        : this(seen.Name, seen, to) { }
 
     /// <summary>The delivery after it, unless the message is removed.</summary>
     internal SeenDelivery After => new(Name, Before is { } before ? before.Version + 1 : 0, To!);

@@ -14,7 +14,10 @@ namespace LockService.Recipes.Queueing.Deliveries;
 /// <param name="returned">
 /// Is told, once for each unit, of messages that this instance has made ready again, of those for which their groups wait no more, and of the transaction.
 /// </param>
-internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IReadOnlyList<ReadyMessage>, IReadOnlyList<MessageName>, long> returned) : ILeaseKind
+internal sealed class DeliveryMoves(
+    QueueServices services,
+    Action<QueueTree, IReadOnlyList<ReadyMessage>, IReadOnlyList<MessageName>, long> returned
+) : ILeaseKind
 {
     /// <summary>Between a look at the version that is timed and what follows from it, no other one may come.</summary>
     private readonly Lock _timing = new();
@@ -27,16 +30,18 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
         EndAsync(client, path, node.Stat.Version, DeliveryState.Leased, cancellation);
 
     /// <summary>The delay is over.</summary>
-    internal Task EndDelayAsync(string path, int version, CancellationToken cancellation) => services.Store.ReadAsync(
-        async (client, token) =>
-        {
-            // A delay can be shorter than the time by which this session's server is behind the one through which it was written.
-            Task sync = client.SyncAsync(path, token);
-            Task end = EndAsync(client, path, version, DeliveryState.Delayed, token);
-            await Task.WhenAll(sync, end).ConfigureAwait(false);
-            return true;
-        },
-        cancellation);
+    internal Task EndDelayAsync(string path, int version, CancellationToken cancellation) =>
+        services.Store.ReadAsync(
+            async (client, token) =>
+            {
+                // A delay can be shorter than the time by which this session's server is behind the one through which it was written.
+                Task sync = client.SyncAsync(path, token);
+                Task end = EndAsync(client, path, version, DeliveryState.Delayed, token);
+                await Task.WhenAll(sync, end).ConfigureAwait(false);
+                return true;
+            },
+            cancellation
+        );
 
     /// <summary>Times a lease that was granted or seen.</summary>
     internal void Observe(string path, int version, DeliveryRecord record)
@@ -63,20 +68,24 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
         Action<CommitResult>? unclaimed,
         Deadline deadline,
         CancellationToken cancellation,
-        int? pauses = null)
+        int? pauses = null
+    )
     {
-        CommitResult result = await services.Writer.CommitAsync(
-            () =>
-            {
-                // Messages that are leased for the first time take more memory. Those that come back must do so, or would never be delivered.
-                bool begins = moves.Any(move => move is { Before: null, To: not null });
-                AtomicWrite unit = tree.NewUnit(unclaimed, begins ? UnitNeed.InUse : UnitNeed.Always, pauses);
-                AddTo(unit, tree, moves);
-                addParts?.Invoke(unit);
-                return unit;
-            },
-            deadline,
-            cancellation).ConfigureAwait(false);
+        CommitResult result = await services
+            .Writer.CommitAsync(
+                () =>
+                {
+                    // Messages that are leased for the first time take more memory. Those that come back must do so, or would never be delivered.
+                    bool begins = moves.Any(move => move is { Before: null, To: not null });
+                    AtomicWrite unit = tree.NewUnit(unclaimed, begins ? UnitNeed.InUse : UnitNeed.Always, pauses);
+                    AddTo(unit, tree, moves);
+                    addParts?.Invoke(unit);
+                    return unit;
+                },
+                deadline,
+                cancellation
+            )
+            .ConfigureAwait(false);
         if (result.Committed)
         {
             TakeIn(tree, moves, result);
@@ -190,7 +199,12 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
 
         if (moves.Any(move => move.MakesReady))
         {
-            ReadyMessage[] ready = [.. moves.Where(move => move.To is { State: DeliveryState.Returned }).Select(move => new ReadyMessage(move.Name, move.After))];
+            ReadyMessage[] ready =
+            [
+                .. moves
+                    .Where(move => move.To is { State: DeliveryState.Returned })
+                    .Select(move => new ReadyMessage(move.Name, move.After)),
+            ];
             returned(tree, ready, [.. moves.Where(move => move.FreesGroup).Select(move => move.Name)], written.Zxid);
         }
     }
@@ -212,8 +226,13 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
         (QueueTree tree, MessageName name) = QueueTree.OfDelivery(services.Options.Root, path);
         ReadBatch batch = new ReadBatch().GetData(path).GetData(tree.Tail).GetData(tree.Backlog);
         ReadBatchResult read = await client.ReadAsync(batch, cancellation).ConfigureAwait(false);
-        if (SeenDelivery.From(name, read.Data(0)) is { } seen && seen.Version == version && seen.Record.State == state
-            && read.Data(1) is { } tail && read.Data(2) is { } backlog)
+        if (
+            SeenDelivery.From(name, read.Data(0)) is { } seen
+            && seen.Version == version
+            && seen.Record.State == state
+            && read.Data(1) is { } tail
+            && read.Data(2) is { } backlog
+        )
         {
             QueueSettings settings = TailRecord.Parse(tail.Data).Settings;
             if (state == DeliveryState.Leased && settings.Backoff > TimeSpan.Zero)
@@ -221,9 +240,10 @@ internal sealed class DeliveryMoves(QueueServices services, Action<QueueTree, IR
                 await services.Time.KnownAsync(cancellation).ConfigureAwait(false);
             }
 
-            DeliveryRecord to = state == DeliveryState.Leased
-                ? seen.Record.Ended(settings, DeliveryEnd.Expired, reason: null, delay: null, services.Time.Now)
-                : seen.Record.Restarted(TimeSpan.Zero, now: 0);
+            DeliveryRecord to =
+                state == DeliveryState.Leased
+                    ? seen.Record.Ended(settings, DeliveryEnd.Expired, reason: null, delay: null, services.Time.Now)
+                    : seen.Record.Restarted(TimeSpan.Zero, now: 0);
             tree = tree with { Name = System.Text.Encoding.UTF8.GetString(backlog.Data.Span) };
             await TryMoveAsync(tree, [new DeliveryMove(seen, to)], cancellation).ConfigureAwait(false);
         }

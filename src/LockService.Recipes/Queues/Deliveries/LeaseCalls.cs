@@ -19,7 +19,8 @@ internal sealed class LeaseCalls(KnownQueue queue, QueueServices services, Deliv
         Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
         OutcomeRecord? record,
         Deadline deadline,
-        CancellationToken cancellation)
+        CancellationToken cancellation
+    )
     {
         DeliveryId[] wanted = [.. leaseIds.Select(DeliveryId.Parse).OfType<DeliveryId>().Distinct()];
         for (bool trusting = true; ; trusting = false)
@@ -34,13 +35,16 @@ internal sealed class LeaseCalls(KnownQueue queue, QueueServices services, Deliv
                 return lost;
             }
 
-            CommitResult result = await moves.MoveAsync(
-                tail!.Tree,
-                [.. held.Values.Select(delivery => new DeliveryMove(delivery, next(delivery.Record, tail.Record.Settings)))],
-                unit => record?.AddTo(unit, QueueOutcome.Of(lost)),
-                null,
-                deadline,
-                cancellation).ConfigureAwait(false);
+            CommitResult result = await moves
+                .MoveAsync(
+                    tail!.Tree,
+                    [.. held.Values.Select(delivery => new DeliveryMove(delivery, next(delivery.Record, tail.Record.Settings)))],
+                    unit => record?.AddTo(unit, QueueOutcome.Of(lost)),
+                    null,
+                    deadline,
+                    cancellation
+                )
+                .ConfigureAwait(false);
             if (result.Committed || result.Part is not null)
             {
                 // If the record was refused, the request was carried out before. The caller is then told that outcome, not this one.
@@ -54,11 +58,13 @@ internal sealed class LeaseCalls(KnownQueue queue, QueueServices services, Deliv
     /// <summary>What the acknowledgement of messages is, as a part of a change of several resources.</summary>
     /// <param name="leaseIds">All leases that may be acknowledged in it.</param>
     internal AckPart NewPart(IReadOnlyList<string> leaseIds) => new(queue.Name, services, moves, async deadline =>
-    {
-        DeliveryId[] wanted = [.. leaseIds.Select(DeliveryId.Parse).OfType<DeliveryId>().Distinct()];
-        KnownTail? tail = await FindAsync(wanted, trusting: false, deadline).ConfigureAwait(false);
-        return tail is null ? null : (tail.Tree, await FindHeldAsync(tail.Tree, wanted, trusting: false, deadline).ConfigureAwait(false));
-    });
+        {
+            DeliveryId[] wanted = [.. leaseIds.Select(DeliveryId.Parse).OfType<DeliveryId>().Distinct()];
+            KnownTail? tail = await FindAsync(wanted, trusting: false, deadline).ConfigureAwait(false);
+            return tail is null
+                ? null
+                : (tail.Tree, await FindHeldAsync(tail.Tree, wanted, trusting: false, deadline).ConfigureAwait(false));
+        });
 
     /// <summary>
     /// Answers a dequeue again: the same messages on the same leases. The caller counts the leases from the repetition on, so they are extended first;
@@ -68,11 +74,13 @@ internal sealed class LeaseCalls(KnownQueue queue, QueueServices services, Deliv
     {
         // The caller may have got the first answer, and have extended a lease since: it never gets shorter.
         IReadOnlyList<string> lost = await ServeAsync(
-            leaseIds,
-            (record, _) => record with { LeaseMs = Math.Max(record.LeaseMs, (long)lease.TotalMilliseconds) },
-            null,
-            deadline,
-            CancellationToken.None).ConfigureAwait(false);
+                leaseIds,
+                (record, _) => record with { LeaseMs = Math.Max(record.LeaseMs, (long)lease.TotalMilliseconds) },
+                null,
+                deadline,
+                CancellationToken.None
+            )
+            .ConfigureAwait(false);
         DeliveryId[] held = [.. leaseIds.Except(lost).Select(DeliveryId.Parse).OfType<DeliveryId>()];
         if (held.Length == 0 || queue.Tail is not { } tail)
         {
@@ -81,7 +89,9 @@ internal sealed class LeaseCalls(KnownQueue queue, QueueServices services, Deliv
 
         var batch = new ReadBatch();
         Array.ForEach(held, id => batch.GetData(tail.Tree.Message(id.Message)).GetData(tail.Tree.Delivery(id.Message)));
-        ReadBatchResult read = await services.Store.ReadAsync((client, token) => client.ReadAsync(batch, token), deadline).ConfigureAwait(false);
+        ReadBatchResult read = await services
+            .Store.ReadAsync((client, token) => client.ReadAsync(batch, token), deadline)
+            .ConfigureAwait(false);
         var messages = new List<LeasedMessage>();
         for (int i = 0; i < held.Length; i++)
         {
@@ -99,13 +109,21 @@ internal sealed class LeaseCalls(KnownQueue queue, QueueServices services, Deliv
     /// them then.
     /// </summary>
     private async Task<IReadOnlyDictionary<DeliveryId, SeenDelivery>> FindHeldAsync(
-        QueueTree tree, IReadOnlyList<DeliveryId> wanted, bool trusting, Deadline deadline)
+        QueueTree tree,
+        IReadOnlyList<DeliveryId> wanted,
+        bool trusting,
+        Deadline deadline
+    )
     {
         var held = new Dictionary<DeliveryId, SeenDelivery>();
         var unknown = new List<DeliveryId>();
         foreach (DeliveryId id in wanted.Where(id => id.Life == tree.Life))
         {
-            if (trusting && services.Leases.Known(tree.Delivery(id.Message)) is { Content: DeliveryRecord record } known && record.Secret == id.Secret)
+            if (
+                trusting
+                && services.Leases.Known(tree.Delivery(id.Message)) is { Content: DeliveryRecord record } known
+                && record.Secret == id.Secret
+            )
             {
                 held.Add(id, new SeenDelivery(id.Message, known.Version, record));
             }
@@ -117,12 +135,19 @@ internal sealed class LeaseCalls(KnownQueue queue, QueueServices services, Deliv
 
         if (unknown.Count > 0)
         {
-            NodeData?[] found = await services.Store.ReadAsync(
-                (client, token) => services.Reads.GetDataAsync(client, [.. unknown.Select(id => tree.Delivery(id.Message))], latest: true, token),
-                deadline).ConfigureAwait(false);
+            NodeData?[] found = await services
+                .Store.ReadAsync(
+                    (client, token) =>
+                        services.Reads.GetDataAsync(client, [.. unknown.Select(id => tree.Delivery(id.Message))], latest: true, token),
+                    deadline
+                )
+                .ConfigureAwait(false);
             foreach ((DeliveryId id, NodeData? node) in unknown.Zip(found))
             {
-                if (SeenDelivery.From(id.Message, node) is { Record.State: DeliveryState.Leased } delivery && delivery.Record.Secret == id.Secret)
+                if (
+                    SeenDelivery.From(id.Message, node) is { Record.State: DeliveryState.Leased } delivery
+                    && delivery.Record.Secret == id.Secret
+                )
                 {
                     held.Add(id, delivery);
                 }

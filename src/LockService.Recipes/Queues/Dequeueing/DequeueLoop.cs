@@ -1,5 +1,5 @@
-using LockService.Recipes.Queueing.Deliveries;
 using LockService.Recipes.Queueing.Backlog;
+using LockService.Recipes.Queueing.Deliveries;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queueing.Dequeueing;
@@ -205,8 +205,10 @@ internal sealed class DequeueLoop
                 return true;
             }
 
-            if ((refresh || _window.Tail is null)
-                && !await ReadAsync((client, token) => _window.RefreshAsync(client, latest, token)).ConfigureAwait(false))
+            if (
+                (refresh || _window.Tail is null)
+                && !await ReadAsync((client, token) => _window.RefreshAsync(client, latest, token)).ConfigureAwait(false)
+            )
             {
                 return false;
             }
@@ -294,7 +296,14 @@ internal sealed class DequeueLoop
             foreach (ReadyMessage message in ready.Skip(assigned.Count).Take(taker.Max))
             {
                 DeliveryId id = DeliveryId.New(tree.Life, message.Name);
-                assigned.Add(new TakenMessage(taker, message, id, DeliveryRecord.Leased(message.Delivery?.Record, id, taker.Lease, taker.Owner, _services.Time.WallMs)));
+                assigned.Add(
+                    new TakenMessage(
+                        taker,
+                        message,
+                        id,
+                        DeliveryRecord.Leased(message.Delivery?.Record, id, taker.Lease, taker.Owner, _services.Time.WallMs)
+                    )
+                );
             }
         }
 
@@ -314,7 +323,8 @@ internal sealed class DequeueLoop
         }
     }
 
-    private Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read) => _services.Store.ReadAsync(read, CancellationToken.None);
+    private Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read) =>
+        _services.Store.ReadAsync(read, CancellationToken.None);
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -21,14 +21,17 @@ internal sealed class Leasing(QueueServices services, DeliveryMoves moves)
         CommitResult result;
         try
         {
-            result = await moves.MoveAsync(
-                tree,
-                [.. taken.Select(message => new DeliveryMove(message.Seen, message.Record))],
-                unit => AddRecords(unit, taken),
-                unclaimed: committed => _ = GiveBackAsync(tree, taken.Where(IsForNobody)),
-                services.Lanes.NewDeadline(),
-                CancellationToken.None,
-                tail.Record.Pauses).ConfigureAwait(false);
+            result = await moves
+                .MoveAsync(
+                    tree,
+                    [.. taken.Select(message => new DeliveryMove(message.Seen, message.Record))],
+                    unit => AddRecords(unit, taken),
+                    unclaimed: committed => _ = GiveBackAsync(tree, taken.Where(IsForNobody)),
+                    services.Lanes.NewDeadline(),
+                    CancellationToken.None,
+                    tail.Record.Pauses
+                )
+                .ConfigureAwait(false);
         }
         catch (CoordinationException e)
         {
@@ -55,7 +58,11 @@ internal sealed class Leasing(QueueServices services, DeliveryMoves moves)
 
     private static void AddRecords(AtomicWrite unit, List<TakenMessage> taken)
     {
-        foreach (IGrouping<PendingDequeue, TakenMessage> share in taken.Where(message => message.For.Record is not null).GroupBy(message => message.For))
+        foreach (
+            IGrouping<PendingDequeue, TakenMessage> share in taken
+                .Where(message => message.For.Record is not null)
+                .GroupBy(message => message.For)
+        )
         {
             share.Key.Record!.AddTo(unit, QueueOutcome.Of(share.Select(message => message.Id.ToLeaseId())));
         }
@@ -63,7 +70,9 @@ internal sealed class Leasing(QueueServices services, DeliveryMoves moves)
 
     private async Task<Contents> ReadAsync(QueueTree tree, List<TakenMessage> taken)
     {
-        var found = taken.Where(message => message.Seen.Content is not null).ToDictionary(message => message.Seen.Name, message => message.Seen.Content!);
+        var found = taken
+            .Where(message => message.Seen.Content is not null)
+            .ToDictionary(message => message.Seen.Name, message => message.Seen.Content!);
         MessageName[] missing = [.. taken.Select(message => message.Seen.Name).Where(name => !found.ContainsKey(name))];
         if (missing.Length == 0)
         {
@@ -72,8 +81,12 @@ internal sealed class Leasing(QueueServices services, DeliveryMoves moves)
 
         try
         {
-            NodeData?[] read = await services.Store.ReadAsync(
-                (client, token) => services.Reads.GetBodiesAsync(client, missing.Select(tree.Message), token), CancellationToken.None).ConfigureAwait(false);
+            NodeData?[] read = await services
+                .Store.ReadAsync(
+                    (client, token) => services.Reads.GetBodiesAsync(client, missing.Select(tree.Message), token),
+                    CancellationToken.None
+                )
+                .ConfigureAwait(false);
             for (int i = 0; i < missing.Length; i++)
             {
                 if (read[i] is { } node)
@@ -96,8 +109,13 @@ internal sealed class Leasing(QueueServices services, DeliveryMoves moves)
         if (contents.Failure is { } failure)
         {
             _ = GiveBackAsync(tree, taken.Where(IsForNobody));
-            taken.ForEach(message => message.For.TrySetException(
-                IsForNobody(message) ? failure : new EffectUnknownException("The messages were leased, but could not be read in time.", failure)));
+            taken.ForEach(message =>
+                message.For.TrySetException(
+                    IsForNobody(message)
+                        ? failure
+                        : new EffectUnknownException("The messages were leased, but could not be read in time.", failure)
+                )
+            );
             return;
         }
 
@@ -119,7 +137,10 @@ internal sealed class Leasing(QueueServices services, DeliveryMoves moves)
                     else
                     {
                         messages.Add(LeasedMessage.Of(message.Id, content, message.Record.DeliveryCount, message.For.Lease));
-                        services.Metrics.Delivered(message.Record.DeliveryCount, TimeSpan.FromMilliseconds(services.Time.WallMs - content.EnqueuedAtMs));
+                        services.Metrics.Delivered(
+                            message.Record.DeliveryCount,
+                            TimeSpan.FromMilliseconds(services.Time.WallMs - content.EnqueuedAtMs)
+                        );
                     }
                 }
             }
@@ -134,8 +155,14 @@ internal sealed class Leasing(QueueServices services, DeliveryMoves moves)
         DeliveryMove[] back =
         [
             .. from message in messages
-               let before = message.Seen.Delivery?.Record ?? new DeliveryRecord { State = DeliveryState.Returned }
-               select new DeliveryMove(new DeliveryMove(message.Seen, message.Record).After, before with { LeadsGroup = message.Record.LeadsGroup }),
+            let before = message.Seen.Delivery?.Record ?? new DeliveryRecord { State = DeliveryState.Returned }
+            select new DeliveryMove(
+                new DeliveryMove(message.Seen, message.Record).After,
+                before with
+                {
+                    LeadsGroup = message.Record.LeadsGroup,
+                }
+            ),
         ];
         try
         {

@@ -6,8 +6,14 @@ using LockService.Recipes.Store.Idempotency;
 namespace LockService.Recipes.Queueing.Dequeueing;
 
 /// <summary>A caller that wants messages; answered with none if there was none in time.</summary>
-internal sealed class PendingDequeue(int max, TimeSpan lease, string? owner, long waitsUntil, OutcomeRecord? record, CallerLiveness? liveness)
-    : SharedCall<IReadOnlyList<LeasedMessage>>
+internal sealed class PendingDequeue(
+    int max,
+    TimeSpan lease,
+    string? owner,
+    long waitsUntil,
+    OutcomeRecord? record,
+    CallerLiveness? liveness
+) : SharedCall<IReadOnlyList<LeasedMessage>>
 {
     internal int Max => max;
 

@@ -90,7 +90,10 @@ internal sealed class QueueFollower(KnownQueue queue, QueueServices services, Ac
         }
 
         Watched<NodeData>?[] watched = await Task.WhenAll(
-            client.WatchDataAsync(tail.Tree.Tail, cancellation), client.WatchDataAsync(tail.Tree.Returns, cancellation)).ConfigureAwait(false);
+                client.WatchDataAsync(tail.Tree.Tail, cancellation),
+                client.WatchDataAsync(tail.Tree.Returns, cancellation)
+            )
+            .ConfigureAwait(false);
         List<Watch> watches = [.. watched.OfType<Watched<NodeData>>().Select(node => node.Watch)];
         if (watched is [{ } tailNode, { } returns])
         {

@@ -61,7 +61,11 @@ internal sealed class Turns(QueueServices services)
     {
         bool isNews = _returnsHeard is { } heard && heard != returns.Stat.Version;
         _returnsHeard = returns.Stat.Version;
-        if (isNews && long.TryParse(returns.Data.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long waitedMs) && waitedMs > WaitedMs())
+        if (
+            isNews
+            && long.TryParse(returns.Data.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long waitedMs)
+            && waitedMs > WaitedMs()
+        )
         {
             Volatile.Write(ref _pausesUntil, Deadline.After(s_pause, services.Clock).Timestamp);
         }

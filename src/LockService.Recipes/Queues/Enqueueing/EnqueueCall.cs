@@ -4,7 +4,8 @@ using LockService.Recipes.Store.Idempotency;
 namespace LockService.Recipes.Queueing.Enqueueing;
 
 /// <summary>A call that puts messages into a queue, all or none; answered with their ids.</summary>
-internal sealed class EnqueueCall(IReadOnlyList<NewMessage> messages, Deadline deadline, OutcomeRecord? record) : SharedCall<IReadOnlyList<string>>
+internal sealed class EnqueueCall(IReadOnlyList<NewMessage> messages, Deadline deadline, OutcomeRecord? record)
+    : SharedCall<IReadOnlyList<string>>
 {
     internal IReadOnlyList<NewMessage> Messages => messages;
 

@@ -89,15 +89,18 @@ internal sealed class EnqueueLine(KnownQueue queue, QueueServices services, Acti
             AtomicWrite unit = null!;
             KnownTail after = null!;
             long began = services.Clock.GetTimestamp();
-            CommitResult result = await services.Writer.CommitAsync(
-                () =>
-                {
-                    unit = new AtomicWrite(round.Tree.Pointer);
-                    after = round.AddTo(unit, services.Writer);
-                    return unit;
-                },
-                deadline,
-                CancellationToken.None).ConfigureAwait(false);
+            CommitResult result = await services
+                .Writer.CommitAsync(
+                    () =>
+                    {
+                        unit = new AtomicWrite(round.Tree.Pointer);
+                        after = round.AddTo(unit, services.Writer);
+                        return unit;
+                    },
+                    deadline,
+                    CancellationToken.None
+                )
+                .ConfigureAwait(false);
             if (result.Committed)
             {
                 _turns.Wrote(began);
@@ -221,13 +224,23 @@ internal sealed class EnqueueLine(KnownQueue queue, QueueServices services, Acti
     /// <summary>The node of a message's key is not as it was believed: the message repeats an earlier one, or the key holds no more, or the sweep has removed it.</summary>
     internal async Task FindDuplicateAsync(QueueTree tree, string path, EnqueueCall call, int index, Deadline deadline)
     {
-        (NodeData? node, string? earlier) = await services.Store.ReadAsync(
-            async (client, token) =>
-            {
-                NodeData? key = (await services.Reads.GetDataAsync(client, [path], latest: true, token).ConfigureAwait(false))[0];
-                return (key, key is null ? null : await new QueueReader(services.Reads, client, tree).HolderAsync(key, services.Time.Now, token).ConfigureAwait(false));
-            },
-            deadline).ConfigureAwait(false);
+        (NodeData? node, string? earlier) = await services
+            .Store.ReadAsync(
+                async (client, token) =>
+                {
+                    NodeData? key = (await services.Reads.GetDataAsync(client, [path], latest: true, token).ConfigureAwait(false))[0];
+                    return (
+                        key,
+                        key is null
+                            ? null
+                            : await new QueueReader(services.Reads, client, tree)
+                                .HolderAsync(key, services.Time.Now, token)
+                                .ConfigureAwait(false)
+                    );
+                },
+                deadline
+            )
+            .ConfigureAwait(false);
         call.Outdated.Remove(index);
         if (earlier is not null)
         {

@@ -6,7 +6,8 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Queueing.Enqueueing;
 
 /// <summary>Puts messages into a queue together with changes of other resources. While it is under way it has the queue's line of callers for itself.</summary>
-internal sealed class EnqueuePart(EnqueueLine line, KnownQueue queue, QueueServices services) : TransactionParticipant(QueueTree.New(services.Options.Root, queue.Name).Pointer)
+internal sealed class EnqueuePart(EnqueueLine line, KnownQueue queue, QueueServices services)
+    : TransactionParticipant(QueueTree.New(services.Options.Root, queue.Name).Pointer)
 {
     private readonly List<EnqueueCall> _wanted = [];
     private readonly List<EnqueueCall> _calls = [];

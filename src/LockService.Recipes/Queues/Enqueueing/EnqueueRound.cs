@@ -55,7 +55,10 @@ internal sealed class EnqueueRound
             }
         }
 
-        long windowEnd = _after.Settings.Deduplicate == DeduplicationScope.UntilAcked ? 0 : _now + (long)_after.Settings.DeduplicationWindow.TotalMilliseconds;
+        long windowEnd =
+            _after.Settings.Deduplicate == DeduplicationScope.UntilAcked
+                ? 0
+                : _now + (long)_after.Settings.DeduplicationWindow.TotalMilliseconds;
         foreach ((string path, (EnqueueCall call, int index, string id)) in _keys)
         {
             byte[] data = Deduplication.DataOf(id, windowEnd);
@@ -93,7 +96,12 @@ internal sealed class EnqueueRound
         }
 
         long expiresAt = message.TimeToLive is { } life ? _now + (long)life.TotalMilliseconds : 0;
-        var name = new MessageName(message.Priority, _next[message.Priority]++, expiresAt, message.GroupId is { } group ? MessageName.GroupOf(group) : null);
+        var name = new MessageName(
+            message.Priority,
+            _next[message.Priority]++,
+            expiresAt,
+            message.GroupId is { } group ? MessageName.GroupOf(group) : null
+        );
         string id = DeliveryId.MessageId(Tree.Life, name);
         _messages.Add(new EnqueuedMessage(name, message.Body, message.GroupId, message.Delay, call.Account));
         if (key is not null)

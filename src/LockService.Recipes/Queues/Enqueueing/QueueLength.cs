@@ -27,7 +27,9 @@ internal sealed class QueueLength(KnownQueue queue, QueueServices services)
         KnownTail? before = await queue.FindAsync(deadline).ConfigureAwait(false);
         for (int i = 0; i < MaxCounts && before is not null; i++)
         {
-            (long messages, long dead) = await services.Store.ReadAsync((client, token) => CountAsync(client, before.Tree, token), deadline).ConfigureAwait(false);
+            (long messages, long dead) = await services
+                .Store.ReadAsync((client, token) => CountAsync(client, before.Tree, token), deadline)
+                .ConfigureAwait(false);
             KnownTail? after = await queue.FindAsync(deadline).ConfigureAwait(false);
             (_countedAt, _count) = (before, messages);
             if (after is null)
@@ -52,7 +54,10 @@ internal sealed class QueueLength(KnownQueue queue, QueueServices services)
         var reader = new QueueReader(services.Reads, client, tree);
         SegmentName[] segments = await reader.ListAsync(Shelf.Messages, cancellation).ConfigureAwait(false);
         SegmentSizes sizes = await reader.ReadSizesAsync(segments, cancellation, Shelf.Messages, Shelf.Dead).ConfigureAwait(false);
-        return (segments.Sum(segment => (long)sizes.Of(Shelf.Messages, segment)), segments.Sum(segment => (long)sizes.Of(Shelf.Dead, segment)));
+        return (
+            segments.Sum(segment => (long)sizes.Of(Shelf.Messages, segment)),
+            segments.Sum(segment => (long)sizes.Of(Shelf.Dead, segment))
+        );
     }
 
     private long Room(KnownTail tail, long counted) =>

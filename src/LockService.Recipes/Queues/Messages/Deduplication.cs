@@ -30,6 +30,8 @@ internal static class Deduplication
     internal static (string MessageId, long ExpiresAt)? Parse(ReadOnlyMemory<byte> data)
     {
         string[] parts = Encoding.ASCII.GetString(data.Span).Split(' ');
-        return parts.Length == 2 && long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out long expiresAt) ? (parts[1], expiresAt) : null;
+        return parts.Length == 2 && long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out long expiresAt)
+            ? (parts[1], expiresAt)
+            : null;
     }
 }

@@ -139,8 +139,13 @@ internal sealed class Delays : IAsyncDisposable
             try
             {
                 // The latest: a server that lags behind may not have a new node yet.
-                NodeData?[] nodes = await _services.Store.ReadAsync(
-                    (client, token) => _services.Reads.GetDataAsync(client, Array.ConvertAll(some, delay => delay.Path), latest: true, token), _alarm.Stopping).ConfigureAwait(false);
+                NodeData?[] nodes = await _services
+                    .Store.ReadAsync(
+                        (client, token) =>
+                            _services.Reads.GetDataAsync(client, Array.ConvertAll(some, delay => delay.Path), latest: true, token),
+                        _alarm.Stopping
+                    )
+                    .ConfigureAwait(false);
                 over.UnionWith(some.Where((delay, i) => nodes[i]?.Stat.Version != delay.Version));
             }
             catch (Exception e) when (e is CoordinationException or ZooKeeperException or OperationCanceledException)
@@ -175,5 +180,6 @@ internal sealed class Delays : IAsyncDisposable
         _alarm.SetFor(end);
     }
 
-    private void Tell(string reason) => BackgroundFailure.Tell(_logger, LogLevel.Warning, "A delay that is over could not be ended yet", reason);
+    private void Tell(string reason) =>
+        BackgroundFailure.Tell(_logger, LogLevel.Warning, "A delay that is over could not be ended yet", reason);
 }

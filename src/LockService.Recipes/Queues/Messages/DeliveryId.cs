@@ -10,8 +10,7 @@ internal readonly record struct DeliveryId(string Secret, string Life, MessageNa
 {
     private const int SecretLength = 32;
 
-    internal static DeliveryId New(string life, MessageName message) =>
-        new(Chance.Hex(SecretLength), life, message);
+    internal static DeliveryId New(string life, MessageName message) => new(Chance.Hex(SecretLength), life, message);
 
     /// <summary>What is told of a message: the same at every delivery, and of no other message ever.</summary>
     internal static string MessageId(string life, MessageName message) => $"{life}-{message}";
@@ -24,7 +23,10 @@ internal readonly record struct DeliveryId(string Secret, string Life, MessageNa
     internal static DeliveryId? Parse(string leaseId)
     {
         const int name = SecretLength + 1 + QueueTree.LifeLength + 1;
-        return leaseId.Length > name && leaseId[SecretLength] == '-' && leaseId[name - 1] == '-'
+        return
+            leaseId.Length > name
+            && leaseId[SecretLength] == '-'
+            && leaseId[name - 1] == '-'
             && MessageName.Parse(leaseId.AsSpan(name)) is { } message
             ? new DeliveryId(leaseId[..SecretLength], leaseId[(SecretLength + 1)..(name - 1)], message)
             : null;

@@ -49,22 +49,24 @@ internal sealed record DeliveryRecord
     internal int ReasonBytes => Deliveries?.Sum(delivery => delivery.Reason?.Length ?? 0) ?? 0;
 
     /// <summary>The shelf with a mark of a message in that state; null for a leased one, which has none.</summary>
-    internal static Shelf? MarkOf(DeliveryState state) => state switch
-    {
-        DeliveryState.Leased => null,
-        DeliveryState.Returned => Shelf.Returned,
-        DeliveryState.Delayed => Shelf.Delayed,
-        _ => Shelf.Dead,
-    };
+    internal static Shelf? MarkOf(DeliveryState state) =>
+        state switch
+        {
+            DeliveryState.Leased => null,
+            DeliveryState.Returned => Shelf.Returned,
+            DeliveryState.Delayed => Shelf.Delayed,
+            _ => Shelf.Dead,
+        };
 
     /// <summary>What a message is whose delivery has this record; null for none.</summary>
-    internal static MessageState StateOf(DeliveryRecord? delivery) => delivery?.State switch
-    {
-        null or DeliveryState.Returned => MessageState.Ready,
-        DeliveryState.Delayed => MessageState.Delayed,
-        DeliveryState.Leased => MessageState.Leased,
-        _ => MessageState.Dead,
-    };
+    internal static MessageState StateOf(DeliveryRecord? delivery) =>
+        delivery?.State switch
+        {
+            null or DeliveryState.Returned => MessageState.Ready,
+            DeliveryState.Delayed => MessageState.Delayed,
+            DeliveryState.Leased => MessageState.Leased,
+            _ => MessageState.Dead,
+        };
 
     /// <summary>The next lease of a message.</summary>
     /// <param name="before">Its delivery so far; null if there was none.</param>
@@ -72,15 +74,16 @@ internal sealed record DeliveryRecord
     /// <param name="lease">How long it lasts.</param>
     /// <param name="owner">Who gets the message, if that was said.</param>
     /// <param name="wallMs">The time by the wall clock.</param>
-    internal static DeliveryRecord Leased(DeliveryRecord? before, DeliveryId id, TimeSpan lease, string? owner, long wallMs) => new()
-    {
-        Secret = id.Secret,
-        LeaseMs = (long)lease.TotalMilliseconds,
-        DeliveryCount = (before?.DeliveryCount ?? 0) + 1,
-        LeadsGroup = id.Message.Group is not null,
-        FirstId = before?.FirstId,
-        Deliveries = Keep([.. before?.Deliveries ?? [], new PastDelivery { AtMs = wallMs, Owner = owner }]),
-    };
+    internal static DeliveryRecord Leased(DeliveryRecord? before, DeliveryId id, TimeSpan lease, string? owner, long wallMs) =>
+        new()
+        {
+            Secret = id.Secret,
+            LeaseMs = (long)lease.TotalMilliseconds,
+            DeliveryCount = (before?.DeliveryCount ?? 0) + 1,
+            LeadsGroup = id.Message.Group is not null,
+            FirstId = before?.FirstId,
+            Deliveries = Keep([.. before?.Deliveries ?? [], new PastDelivery { AtMs = wallMs, Owner = owner }]),
+        };
 
     /// <summary>What becomes of a leased message that was not acknowledged: it is ready again, at once or later, or after too many deliveries a dead letter.</summary>
     /// <param name="settings">The queue's settings.</param>
@@ -98,21 +101,36 @@ internal sealed record DeliveryRecord
             FirstId = FirstId,
             LeadsGroup = LeadsGroup && !(isDead && settings.OnDeadLetter == DeadLetterEffect.Continue),
             // A lease of an earlier version of the service has none.
-            Deliveries = Deliveries is [.. PastDelivery[] past, PastDelivery last] ? Keep([.. past, last with { Ended = how, Reason = reason }]) : null,
+            Deliveries = Deliveries is [.. PastDelivery[] past, PastDelivery last]
+                ? Keep([.. past, last with { Ended = how, Reason = reason }])
+                : null,
         };
         return isDead ? ended : ended.Delayed(delay ?? settings.BackoffAfter(DeliveryCount), now);
     }
 
     /// <summary>The message as an operator wants it: ready, or delayed. A dead letter is delivered as often as a new message.</summary>
-    internal DeliveryRecord Restarted(TimeSpan delay, long now) => (this with
-    {
-        State = DeliveryState.Returned, Secret = "", LeaseMs = 0, DueAt = 0, DeliveryCount = State == DeliveryState.Dead ? 0 : DeliveryCount,
-    }).Delayed(delay, now);
+    internal DeliveryRecord Restarted(TimeSpan delay, long now) =>
+        (
+            this with
+            {
+                State = DeliveryState.Returned,
+                Secret = "",
+                LeaseMs = 0,
+                DueAt = 0,
+                DeliveryCount = State == DeliveryState.Dead ? 0 : DeliveryCount,
+            }
+        ).Delayed(delay, now);
 
     /// <summary>The same message, hidden for a while; unchanged if the while is nothing.</summary>
-    internal DeliveryRecord Delayed(TimeSpan delay, long now) => delay == TimeSpan.Zero
-        ? this
-        : this with { State = DeliveryState.Delayed, LeaseMs = (long)delay.TotalMilliseconds, DueAt = now + (long)delay.TotalMilliseconds };
+    internal DeliveryRecord Delayed(TimeSpan delay, long now) =>
+        delay == TimeSpan.Zero
+            ? this
+            : this with
+            {
+                State = DeliveryState.Delayed,
+                LeaseMs = (long)delay.TotalMilliseconds,
+                DueAt = now + (long)delay.TotalMilliseconds,
+            };
 
     /// <summary>The last deliveries, as many as are to be remembered, with their reasons and owners, as far as there is room for them: the latest first.</summary>
     private static PastDelivery[] Keep(PastDelivery[] deliveries)
@@ -155,6 +173,9 @@ internal enum DeliveryState
 }
 
 [JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault, UseStringEnumConverter = true)]
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
+    UseStringEnumConverter = true
+)]
 [JsonSerializable(typeof(DeliveryRecord))]
 internal sealed partial class DeliveryRecordJson : JsonSerializerContext;

@@ -23,14 +23,19 @@ internal readonly record struct MessageName(int Priority, long Number, long Expi
     internal SegmentName Segment => new(Priority, Number / SegmentName.Size);
 
     /// <summary>What names tell of a group: 64 bits. Groups that have them in common would only wait for each other.</summary>
-    internal static string GroupOf(string groupId) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(groupId)))[..GroupLength];
+    internal static string GroupOf(string groupId) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(groupId)))[..GroupLength];
 
     /// <summary>Null if it is not the name of a message.</summary>
     internal static MessageName? Parse(ReadOnlySpan<char> text)
     {
         Span<Range> parts = stackalloc Range[5];
         int count = text.Split(parts, '-');
-        if (count is not (2 or 3 or 4) || ParseNumber(text[parts[0]]) is not (>= 0 and < Priorities) || ParseNumber(text[parts[1]]) is not { } number)
+        if (
+            count is not (2 or 3 or 4)
+            || ParseNumber(text[parts[0]]) is not (>= 0 and < Priorities)
+            || ParseNumber(text[parts[1]]) is not { } number
+        )
         {
             return null;
         }
@@ -48,7 +53,8 @@ internal readonly record struct MessageName(int Priority, long Number, long Expi
     }
 
     /// <summary>Those of a directory's names that are names of messages.</summary>
-    internal static IEnumerable<MessageName> ParseAll(IEnumerable<string>? names) => (names ?? []).Select(name => Parse(name)).OfType<MessageName>();
+    internal static IEnumerable<MessageName> ParseAll(IEnumerable<string>? names) =>
+        (names ?? []).Select(name => Parse(name)).OfType<MessageName>();
 
     /// <summary>Whether the message has had its time.</summary>
     internal bool HasExpired(long now) => ExpiresAt != 0 && ExpiresAt <= now;

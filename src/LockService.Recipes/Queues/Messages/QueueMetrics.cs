@@ -17,26 +17,35 @@ internal sealed class QueueMetrics
             "s",
             "Time from a message's enqueueing to its first delivery",
             null,
-            new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.01, 0.1, 1, 10, 60, 300, 1_800, 7_200, 86_400] });
+            new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.01, 0.1, 1, 10, 60, 300, 1_800, 7_200, 86_400] }
+        );
         meter.CreateObservableCounter(
             "lockservice.queues.messages",
             () => Enum.GetValues<MessageEvent>().Select(Measure),
             "{message}",
-            "What became of messages, by event: enqueued, leased, returned, delayed, dead, removed (acknowledged, or had their time)");
+            "What became of messages, by event: enqueued, leased, returned, delayed, dead, removed (acknowledged, or had their time)"
+        );
     }
 
     /// <summary>Messages were put into a queue.</summary>
     internal void Enqueued(int messages) => Interlocked.Add(ref _events[(int)MessageEvent.Enqueued], messages);
 
     /// <summary>A message has another state; null if it is gone.</summary>
-    internal void Moved(DeliveryState? state) => Interlocked.Increment(ref _events[(int)(state switch
-    {
-        DeliveryState.Leased => MessageEvent.Leased,
-        DeliveryState.Returned => MessageEvent.Returned,
-        DeliveryState.Delayed => MessageEvent.Delayed,
-        DeliveryState.Dead => MessageEvent.Dead,
-        _ => MessageEvent.Removed,
-    })]);
+    internal void Moved(DeliveryState? state) =>
+        Interlocked.Increment(
+            ref _events[
+                (int)(
+                    state switch
+                    {
+                        DeliveryState.Leased => MessageEvent.Leased,
+                        DeliveryState.Returned => MessageEvent.Returned,
+                        DeliveryState.Delayed => MessageEvent.Delayed,
+                        DeliveryState.Dead => MessageEvent.Dead,
+                        _ => MessageEvent.Removed,
+                    }
+                )
+            ]
+        );
 
     /// <summary>A caller gets a message.</summary>
     /// <param name="deliveries">How often it was delivered, this time included.</param>

@@ -46,10 +46,19 @@ internal readonly record struct QueueTree(string Root, string Name, string Life)
     /// <summary>Finds a queue by its name.</summary>
     /// <returns>Its nodes, and its tail as it was read; null if there is no such queue.</returns>
     internal static async Task<(QueueTree Tree, NodeData Tail)?> FindAsync(
-        SharedReads reads, ZooKeeperClient client, string root, string name, bool latest, CancellationToken cancellation)
+        SharedReads reads,
+        ZooKeeperClient client,
+        string root,
+        string name,
+        bool latest,
+        CancellationToken cancellation
+    )
     {
         var pointer = new QueueTree(root, name, "");
-        while (await reads.GetDataAsync(client, [pointer.Pointer], latest, cancellation).ConfigureAwait(false) is [{ Data.Length: LifeLength } life])
+        while (
+            await reads.GetDataAsync(client, [pointer.Pointer], latest, cancellation).ConfigureAwait(false)
+                is [{ Data.Length: LifeLength } life]
+        )
         {
             QueueTree tree = pointer with { Life = System.Text.Encoding.ASCII.GetString(life.Data.Span) };
             if (await reads.GetDataAsync(client, [tree.Tail], latest: false, cancellation).ConfigureAwait(false) is [{ } tail])

@@ -37,7 +37,8 @@ internal sealed record TailRecord
         }
     }
 
-    internal static TailRecord Parse(ReadOnlyMemory<byte> data) => JsonSerializer.Deserialize(data.Span, TailRecordJson.Default.TailRecord)!;
+    internal static TailRecord Parse(ReadOnlyMemory<byte> data) =>
+        JsonSerializer.Deserialize(data.Span, TailRecordJson.Default.TailRecord)!;
 }
 
 /// <summary>A queue's tail as it was read or written.</summary>

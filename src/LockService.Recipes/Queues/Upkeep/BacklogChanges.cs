@@ -35,7 +35,8 @@ internal sealed class BacklogChanges(KnownQueue queue, QueueServices services, D
         long max,
         Func<DeliveryRecord?, DeliveryRecord?> next,
         OutcomeRecord? record,
-        CancellationToken cancellation)
+        CancellationToken cancellation
+    )
     {
         if (await queue.FindAsync(services.Lanes.NewDeadline()).ConfigureAwait(false) is not { Tree: var tree })
         {
@@ -48,15 +49,24 @@ internal sealed class BacklogChanges(KnownQueue queue, QueueServices services, D
         try
         {
             DeliveryMove[] last = [];
-            foreach (SegmentName segment in await QueueReader.RunAsync(services, tree, (reader, token) => reader.ListAsync(shelf, token), cancellation).ConfigureAwait(false))
+            foreach (
+                SegmentName segment in await QueueReader
+                    .RunAsync(services, tree, (reader, token) => reader.ListAsync(shelf, token), cancellation)
+                    .ConfigureAwait(false)
+            )
             {
                 if (wanted?.Any(name => name.Segment == segment) == false)
                 {
                     continue;
                 }
 
-                IEnumerable<DeliveryMove> found = (await QueueReader.RunAsync(services, tree, (reader, token) => FindAsync(reader, segment, states, token), cancellation).ConfigureAwait(false))
-                    .Where(message => wanted?.Contains(message.Name) != false).Select(message => new DeliveryMove(message, next(message.Delivery?.Record)));
+                IEnumerable<DeliveryMove> found = (
+                    await QueueReader
+                        .RunAsync(services, tree, (reader, token) => FindAsync(reader, segment, states, token), cancellation)
+                        .ConfigureAwait(false)
+                )
+                    .Where(message => wanted?.Contains(message.Name) != false)
+                    .Select(message => new DeliveryMove(message, next(message.Delivery?.Record)));
                 foreach (DeliveryMove[] some in found.Take((int)Math.Min(SegmentName.Size, max - done - last.Length)).Chunk(MovedAtOnce))
                 {
                     await MoveAsync(last).ConfigureAwait(false);
@@ -77,7 +87,10 @@ internal sealed class BacklogChanges(KnownQueue queue, QueueServices services, D
         catch (CoordinationException e) when (done > 0 && e is StoreUnavailableException or DrainingException)
         {
             // That would say that nothing was done.
-            throw new EffectUnknownException($"{done} messages were changed, and perhaps more. Those that are left can be changed by another request.", e);
+            throw new EffectUnknownException(
+                $"{done} messages were changed, and perhaps more. Those that are left can be changed by another request.",
+                e
+            );
         }
 
         // If one of them is no more possible, the others are made one by one: in their order, and each counts even if the next one fails.
@@ -98,7 +111,13 @@ internal sealed class BacklogChanges(KnownQueue queue, QueueServices services, D
 
     /// <summary>Makes the last moves, and the record of the request along with them: from then on a repetition changes nothing, however few there were.</summary>
     /// <returns>False if one of them is no more possible.</returns>
-    private async Task<bool> FinishAsync(QueueTree tree, DeliveryMove[] last, long count, OutcomeRecord? record, CancellationToken cancellation)
+    private async Task<bool> FinishAsync(
+        QueueTree tree,
+        DeliveryMove[] last,
+        long count,
+        OutcomeRecord? record,
+        CancellationToken cancellation
+    )
     {
         if (last.Length == 0 && record is null)
         {
@@ -106,21 +125,30 @@ internal sealed class BacklogChanges(KnownQueue queue, QueueServices services, D
         }
 
         byte[] outcome = QueueOutcome.Of([string.Create(CultureInfo.InvariantCulture, $"{count}")]);
-        CommitResult result = await moves.MoveAsync(
-            tree, last, unit => record?.AddTo(unit, outcome), null, services.Lanes.NewDeadline(), cancellation).ConfigureAwait(false);
+        CommitResult result = await moves
+            .MoveAsync(tree, last, unit => record?.AddTo(unit, outcome), null, services.Lanes.NewDeadline(), cancellation)
+            .ConfigureAwait(false);
         // If the record was refused, the request was carried out before. The caller is then told that outcome, not this one.
         return result.Committed || result.Part is not null;
     }
 
     /// <summary>The messages of a segment that are in one of the states, in the order in which they leave.</summary>
-    private static async Task<IReadOnlyList<ReadyMessage>> FindAsync(QueueReader reader, SegmentName segment, MessageState[] states, CancellationToken cancellation)
+    private static async Task<IReadOnlyList<ReadyMessage>> FindAsync(
+        QueueReader reader,
+        SegmentName segment,
+        MessageState[] states,
+        CancellationToken cancellation
+    )
     {
         SegmentContent content = await reader.ReadAsync(segment, cancellation).ConfigureAwait(false);
         MessageName[] names = [.. states.SelectMany(content.In).Distinct().OrderBy(name => name.Number)];
-        Dictionary<MessageName, SeenDelivery> deliveries = (await reader.ReadDeliveriesAsync(names, cancellation).ConfigureAwait(false)).ToDictionary(delivery => delivery.Name);
+        Dictionary<MessageName, SeenDelivery> deliveries = (
+            await reader.ReadDeliveriesAsync(names, cancellation).ConfigureAwait(false)
+        ).ToDictionary(delivery => delivery.Name);
         return
         [
-            .. names.Select(name => new ReadyMessage(name, deliveries.GetValueOrDefault(name)))
+            .. names
+                .Select(name => new ReadyMessage(name, deliveries.GetValueOrDefault(name)))
                 .Where(message => states.Contains(DeliveryRecord.StateOf(message.Delivery?.Record))),
         ];
     }

@@ -19,33 +19,49 @@ internal sealed class MessageChanges(KnownQueue queue, QueueServices services, D
     /// <param name="cancellation">Stops waiting for the answer.</param>
     /// <returns>What became of it, and the message's id after it.</returns>
     internal async Task<(MessageChange Change, string MessageId)> ChangeAsync(
-        string messageId, TimeSpan? delay, int? priority, OutcomeRecord? record, Deadline deadline, CancellationToken cancellation)
+        string messageId,
+        TimeSpan? delay,
+        int? priority,
+        OutcomeRecord? record,
+        Deadline deadline,
+        CancellationToken cancellation
+    )
     {
         // Another place needs another number.
         using IDisposable? turn = priority is null ? null : await queue.TakeTurnAsync(deadline).ConfigureAwait(false);
         return await RunAsync(
-            messageId,
-            isForced: false,
-            async (tail, seen) =>
-            {
-                DeliveryRecord before = seen.Delivery?.Record ?? new DeliveryRecord { State = DeliveryState.Returned };
-                DeliveryRecord to = await DelayAsync(before, delay, cancellation).ConfigureAwait(false);
-                if (priority is { } wanted && wanted != seen.Name.Priority)
+                messageId,
+                isForced: false,
+                async (tail, seen) =>
                 {
-                    return await MoveAsync(tail, seen, wanted, to, record, deadline, cancellation).ConfigureAwait(false);
-                }
+                    DeliveryRecord before = seen.Delivery?.Record ?? new DeliveryRecord { State = DeliveryState.Returned };
+                    DeliveryRecord to = await DelayAsync(before, delay, cancellation).ConfigureAwait(false);
+                    if (priority is { } wanted && wanted != seen.Name.Priority)
+                    {
+                        return await MoveAsync(tail, seen, wanted, to, record, deadline, cancellation).ConfigureAwait(false);
+                    }
 
-                if (seen.Delivery is null && to.State == DeliveryState.Returned)
-                {
-                    // It is as wanted.
-                    return (null, messageId);
-                }
+                    if (seen.Delivery is null && to.State == DeliveryState.Returned)
+                    {
+                        // It is as wanted.
+                        return (null, messageId);
+                    }
 
-                CommitResult result = await moves.MoveAsync(
-                    tail.Tree, [new DeliveryMove(seen, to)], unit => record?.AddTo(unit, QueueOutcome.Of([messageId])), null, deadline, cancellation).ConfigureAwait(false);
-                return (result, messageId);
-            },
-            deadline).ConfigureAwait(false);
+                    CommitResult result = await moves
+                        .MoveAsync(
+                            tail.Tree,
+                            [new DeliveryMove(seen, to)],
+                            unit => record?.AddTo(unit, QueueOutcome.Of([messageId])),
+                            null,
+                            deadline,
+                            cancellation
+                        )
+                        .ConfigureAwait(false);
+                    return (result, messageId);
+                },
+                deadline
+            )
+            .ConfigureAwait(false);
     }
 
     /// <summary>Removes a message.</summary>
@@ -54,12 +70,35 @@ internal sealed class MessageChanges(KnownQueue queue, QueueServices services, D
     /// <param name="record">What is created along with it.</param>
     /// <param name="deadline">When to give up.</param>
     /// <param name="cancellation">Stops waiting for the answer.</param>
-    internal async Task<MessageChange> RemoveAsync(string messageId, bool isForced, OutcomeRecord? record, Deadline deadline, CancellationToken cancellation) => (await RunAsync(
-        messageId,
-        isForced,
-        async (tail, seen) => (await moves.MoveAsync(
-            tail.Tree, [new DeliveryMove(seen, null)], unit => record?.AddTo(unit, QueueOutcome.Of([])), null, deadline, cancellation).ConfigureAwait(false), messageId),
-        deadline).ConfigureAwait(false)).Change;
+    internal async Task<MessageChange> RemoveAsync(
+        string messageId,
+        bool isForced,
+        OutcomeRecord? record,
+        Deadline deadline,
+        CancellationToken cancellation
+    ) =>
+        (
+            await RunAsync(
+                    messageId,
+                    isForced,
+                    async (tail, seen) =>
+                        (
+                            await moves
+                                .MoveAsync(
+                                    tail.Tree,
+                                    [new DeliveryMove(seen, null)],
+                                    unit => record?.AddTo(unit, QueueOutcome.Of([])),
+                                    null,
+                                    deadline,
+                                    cancellation
+                                )
+                                .ConfigureAwait(false),
+                            messageId
+                        ),
+                    deadline
+                )
+                .ConfigureAwait(false)
+        ).Change;
 
     private async Task<DeliveryRecord> DelayAsync(DeliveryRecord before, TimeSpan? delay, CancellationToken cancellation)
     {
@@ -74,18 +113,29 @@ internal sealed class MessageChanges(KnownQueue queue, QueueServices services, D
     }
 
     private async Task<(MessageChange Change, string MessageId)> RunAsync(
-        string messageId, bool isForced, Func<KnownTail, ReadyMessage, Task<(CommitResult?, string)>> change, Deadline deadline)
+        string messageId,
+        bool isForced,
+        Func<KnownTail, ReadyMessage, Task<(CommitResult?, string)>> change,
+        Deadline deadline
+    )
     {
-        while (await queue.FindAsync(deadline).ConfigureAwait(false) is { } tail && DeliveryId.MessageOf(tail.Tree.Life, messageId) is { } name)
+        while (
+            await queue.FindAsync(deadline).ConfigureAwait(false) is { } tail && DeliveryId.MessageOf(tail.Tree.Life, messageId) is { } name
+        )
         {
-            (bool exists, SeenDelivery? delivery) = await services.Store.ReadAsync(
-                async (client, token) =>
-                {
-                    Task<Stat?> message = client.ExistsAsync(tail.Tree.Message(name), token).MayBeAbandoned();
-                    IEnumerable<SeenDelivery> found = await new QueueReader(services.Reads, client, tail.Tree).ReadDeliveriesAsync([name], token).ConfigureAwait(false);
-                    return (await message.ConfigureAwait(false) is not null, found.SingleOrDefault());
-                },
-                deadline).ConfigureAwait(false);
+            (bool exists, SeenDelivery? delivery) = await services
+                .Store.ReadAsync(
+                    async (client, token) =>
+                    {
+                        Task<Stat?> message = client.ExistsAsync(tail.Tree.Message(name), token).MayBeAbandoned();
+                        IEnumerable<SeenDelivery> found = await new QueueReader(services.Reads, client, tail.Tree)
+                            .ReadDeliveriesAsync([name], token)
+                            .ConfigureAwait(false);
+                        return (await message.ConfigureAwait(false) is not null, found.SingleOrDefault());
+                    },
+                    deadline
+                )
+                .ConfigureAwait(false);
             if (!exists)
             {
                 break;
@@ -110,10 +160,19 @@ internal sealed class MessageChanges(KnownQueue queue, QueueServices services, D
 
     /// <summary>A message's priority is a part of its name, which never changes: another message with its body and its history takes its place.</summary>
     private async Task<(CommitResult?, string)> MoveAsync(
-        KnownTail tail, ReadyMessage seen, int priority, DeliveryRecord to, OutcomeRecord? record, Deadline deadline, CancellationToken cancellation)
+        KnownTail tail,
+        ReadyMessage seen,
+        int priority,
+        DeliveryRecord to,
+        OutcomeRecord? record,
+        Deadline deadline,
+        CancellationToken cancellation
+    )
     {
         QueueTree tree = tail.Tree;
-        NodeData?[] body = await services.Store.ReadAsync((client, token) => services.Reads.GetBodiesAsync(client, [tree.Message(seen.Name)], token), deadline).ConfigureAwait(false);
+        NodeData?[] body = await services
+            .Store.ReadAsync((client, token) => services.Reads.GetBodiesAsync(client, [tree.Message(seen.Name)], token), deadline)
+            .ConfigureAwait(false);
         long[] next = [.. tail.Record.Next];
         MessageName name = seen.Name with { Priority = priority, Number = next[priority]++ };
         string id = DeliveryId.MessageId(tree.Life, name);
@@ -122,27 +181,30 @@ internal sealed class MessageChanges(KnownQueue queue, QueueServices services, D
         to = to with { FirstId = firstId };
         DeliveryMove[] both = [new DeliveryMove(seen, null), new DeliveryMove(name, null, to)];
         KnownTail after = null!;
-        CommitResult result = await services.Writer.CommitAsync(
-            () =>
-            {
-                AtomicWrite unit = new(tree.Pointer);
-                after = services.Writer.AddTail(unit, tree, tail, tail.Record with { Next = next });
-                services.Writer.AddCreation(unit, tree.Message(name), body[0]?.Data ?? default);
-                moves.AddTo(unit, tree, both);
-                if (seen.Delivery?.Record.FirstId is null)
+        CommitResult result = await services
+            .Writer.CommitAsync(
+                () =>
                 {
-                    services.Writer.AddCreation(unit, moved, Deduplication.DataOf(id, expiresAt: 0));
-                }
-                else
-                {
-                    unit.Touch(moved, Deduplication.DataOf(id, expiresAt: 0));
-                }
+                    AtomicWrite unit = new(tree.Pointer);
+                    after = services.Writer.AddTail(unit, tree, tail, tail.Record with { Next = next });
+                    services.Writer.AddCreation(unit, tree.Message(name), body[0]?.Data ?? default);
+                    moves.AddTo(unit, tree, both);
+                    if (seen.Delivery?.Record.FirstId is null)
+                    {
+                        services.Writer.AddCreation(unit, moved, Deduplication.DataOf(id, expiresAt: 0));
+                    }
+                    else
+                    {
+                        unit.Touch(moved, Deduplication.DataOf(id, expiresAt: 0));
+                    }
 
-                record?.AddTo(unit, QueueOutcome.Of([id]));
-                return unit;
-            },
-            deadline,
-            cancellation).ConfigureAwait(false);
+                    record?.AddTo(unit, QueueOutcome.Of([id]));
+                    return unit;
+                },
+                deadline,
+                cancellation
+            )
+            .ConfigureAwait(false);
         if (result.Committed)
         {
             queue.Learn(after);

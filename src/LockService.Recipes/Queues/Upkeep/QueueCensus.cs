@@ -12,17 +12,21 @@ internal sealed class QueueCensus(QueueServices services)
     private volatile Finding[] _last = [];
 
     /// <summary>What was found, for each label and for all other queues; nothing if this instance does not sweep, or not any more.</summary>
-    internal IEnumerable<Finding> Last => _last.Where(last => services.Clock.GetElapsedTime(last.CountedAt) < 3 * services.Options.SweepInterval);
+    internal IEnumerable<Finding> Last =>
+        _last.Where(last => services.Clock.GetElapsedTime(last.CountedAt) < 3 * services.Options.SweepInterval);
 
     internal async Task CountAsync(CancellationToken cancellation)
     {
         var labels = new NameLabels(services.Options, "queues");
-        Dictionary<string, Finding> findings = labels.All.Prepend("").ToDictionary(label => label, label => new Finding(label, services.Clock.GetTimestamp()));
+        Dictionary<string, Finding> findings = labels
+            .All.Prepend("")
+            .ToDictionary(label => label, label => new Finding(label, services.Clock.GetTimestamp()));
         string? after = "";
         while (after is not null)
         {
-            (IReadOnlyList<QueueState> page, after) =
-                await new QueueListing(services).ReadAsync(new ListPage("", after, ListPage.MaxLimit), cancellation).ConfigureAwait(false);
+            (IReadOnlyList<QueueState> page, after) = await new QueueListing(services)
+                .ReadAsync(new ListPage("", after, ListPage.MaxLimit), cancellation)
+                .ConfigureAwait(false);
             foreach (IGrouping<string, QueueState> queues in page.GroupBy(queue => labels.Find(queue.Name) ?? ""))
             {
                 Finding found = findings[queues.Key];
@@ -31,7 +35,11 @@ internal sealed class QueueCensus(QueueServices services)
                     Ready = found.Ready + queues.Sum(queue => queue.Ready),
                     Paused = found.Paused + queues.Count(queue => queue.IsPaused),
                     Dead = found.Dead + queues.Sum(queue => queue.DeadLettered),
-                    Oldest = queues.Where(queue => queue.Ready > 0).Select(queue => queue.OldestAge ?? TimeSpan.Zero).Append(found.Oldest).Max(),
+                    Oldest = queues
+                        .Where(queue => queue.Ready > 0)
+                        .Select(queue => queue.OldestAge ?? TimeSpan.Zero)
+                        .Append(found.Oldest)
+                        .Max(),
                 };
             }
         }

@@ -11,7 +11,12 @@ internal sealed class QueueChanges(KnownQueue queue, QueueServices services)
     /// <summary>Sets the settings on a condition; makes the queue if it does not exist.</summary>
     /// <returns>False if the condition did not hold.</returns>
     internal async Task<bool> SetAsync(
-        QueueSettings settings, StateCondition condition, OutcomeRecord? record, Deadline deadline, CancellationToken cancellation)
+        QueueSettings settings,
+        StateCondition condition,
+        OutcomeRecord? record,
+        Deadline deadline,
+        CancellationToken cancellation
+    )
     {
         using IDisposable turn = await queue.TakeTurnAsync(deadline).ConfigureAwait(false);
         while (true)
@@ -27,16 +32,19 @@ internal sealed class QueueChanges(KnownQueue queue, QueueServices services)
             QueueTree tree = tail?.Tree ?? QueueTree.New(services.Options.Root, queue.Name);
             AtomicWrite unit = null!;
             KnownTail after = null!;
-            CommitResult result = await services.Writer.CommitAsync(
-                () =>
-                {
-                    unit = new AtomicWrite(tree.Pointer);
-                    after = services.Writer.AddTail(unit, tree, tail, (tail?.Record ?? new TailRecord()) with { Settings = settings });
-                    record?.AddTo(unit, QueueOutcome.Of([]));
-                    return unit;
-                },
-                deadline,
-                cancellation).ConfigureAwait(false);
+            CommitResult result = await services
+                .Writer.CommitAsync(
+                    () =>
+                    {
+                        unit = new AtomicWrite(tree.Pointer);
+                        after = services.Writer.AddTail(unit, tree, tail, (tail?.Record ?? new TailRecord()) with { Settings = settings });
+                        record?.AddTo(unit, QueueOutcome.Of([]));
+                        return unit;
+                    },
+                    deadline,
+                    cancellation
+                )
+                .ConfigureAwait(false);
             if (result.Committed)
             {
                 queue.Learn(after);
@@ -61,21 +69,31 @@ internal sealed class QueueChanges(KnownQueue queue, QueueServices services)
         while (await queue.FindAsync(deadline).ConfigureAwait(false) is { } tail)
         {
             int count = tail.Record.Pauses;
-            var after = new KnownTail(tail.Tree, tail.Version + 1, tail.Record with { Pauses = tail.Record.IsPaused == pauses ? count : count + 1 });
-            CommitResult result = await services.Writer.CommitAsync(
-                () =>
+            var after = new KnownTail(
+                tail.Tree,
+                tail.Version + 1,
+                tail.Record with
                 {
-                    AtomicWrite unit = new AtomicWrite(tail.Tree.Pointer).SetData(tail.Tree.Tail, after.Record.ToBytes(), tail.Version);
-                    if (after.Record.Pauses != count)
+                    Pauses = tail.Record.IsPaused == pauses ? count : count + 1,
+                }
+            );
+            CommitResult result = await services
+                .Writer.CommitAsync(
+                    () =>
                     {
-                        unit.SetData(tail.Tree.Pauses, default, count);
-                    }
+                        AtomicWrite unit = new AtomicWrite(tail.Tree.Pointer).SetData(tail.Tree.Tail, after.Record.ToBytes(), tail.Version);
+                        if (after.Record.Pauses != count)
+                        {
+                            unit.SetData(tail.Tree.Pauses, default, count);
+                        }
 
-                    record?.AddTo(unit, QueueOutcome.Of([]));
-                    return unit;
-                },
-                deadline,
-                cancellation).ConfigureAwait(false);
+                        record?.AddTo(unit, QueueOutcome.Of([]));
+                        return unit;
+                    },
+                    deadline,
+                    cancellation
+                )
+                .ConfigureAwait(false);
             if (result.Committed)
             {
                 queue.Learn(after);
@@ -91,7 +109,12 @@ internal sealed class QueueChanges(KnownQueue queue, QueueServices services)
     }
 
     /// <summary>Ends the queue's life: from then on there is no such queue, whatever remains of it is removed piece by piece.</summary>
-    internal async Task<RemoveResult> RemoveAsync(StateCondition condition, OutcomeRecord? record, Deadline deadline, CancellationToken cancellation)
+    internal async Task<RemoveResult> RemoveAsync(
+        StateCondition condition,
+        OutcomeRecord? record,
+        Deadline deadline,
+        CancellationToken cancellation
+    )
     {
         using IDisposable turn = await queue.TakeTurnAsync(deadline).ConfigureAwait(false);
         while (await queue.FindAsync(deadline).ConfigureAwait(false) is { } tail)
@@ -101,17 +124,22 @@ internal sealed class QueueChanges(KnownQueue queue, QueueServices services)
                 return RemoveResult.ConditionFailed;
             }
 
-            CommitResult result = await services.Writer.CommitAsync(
-                () =>
-                {
-                    // The tail is that of this life only, so that it proves that the pointer still points to it. Its version proves that the settings are the same.
-                    AtomicWrite unit = new AtomicWrite(tail.Tree.Pointer)
-                        .Delete(tail.Tree.Tail, condition.Versions is null ? -1 : tail.Version).Delete(tail.Tree.Pointer, -1).Touch(tail.Tree.Pauses);
-                    record?.AddTo(unit, QueueOutcome.Of([]));
-                    return unit;
-                },
-                deadline,
-                cancellation).ConfigureAwait(false);
+            CommitResult result = await services
+                .Writer.CommitAsync(
+                    () =>
+                    {
+                        // The tail is that of this life only, so that it proves that the pointer still points to it. Its version proves that the settings are the same.
+                        AtomicWrite unit = new AtomicWrite(tail.Tree.Pointer)
+                            .Delete(tail.Tree.Tail, condition.Versions is null ? -1 : tail.Version)
+                            .Delete(tail.Tree.Pointer, -1)
+                            .Touch(tail.Tree.Pauses);
+                        record?.AddTo(unit, QueueOutcome.Of([]));
+                        return unit;
+                    },
+                    deadline,
+                    cancellation
+                )
+                .ConfigureAwait(false);
             if (result.Committed)
             {
                 queue.Forget(tail);

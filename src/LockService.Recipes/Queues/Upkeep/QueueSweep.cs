@@ -33,7 +33,9 @@ internal sealed class QueueSweep(QueueServices services, DeliveryMoves moves)
     internal async Task<SweepRefusals> SweepAsync(CancellationToken cancellation)
     {
         var refusals = new SweepRefusals();
-        foreach (string life in await services.Store.GetNamesAsync(QueueTree.Backlogs(services.Options.Root), cancellation).ConfigureAwait(false))
+        foreach (
+            string life in await services.Store.GetNamesAsync(QueueTree.Backlogs(services.Options.Root), cancellation).ConfigureAwait(false)
+        )
         {
             var tree = new QueueTree(services.Options.Root, "", life);
             await refusals.TryAsync(tree.Backlog, () => SweepAsync(tree, cancellation)).ConfigureAwait(false);
@@ -45,20 +47,27 @@ internal sealed class QueueSweep(QueueServices services, DeliveryMoves moves)
 
     private async Task SweepAsync(QueueTree tree, CancellationToken cancellation)
     {
-        if (await services.Store.ReadAsync((client, token) => client.GetDataAsync(tree.Tail, token), cancellation).ConfigureAwait(false) is not { } tail)
+        if (
+            await services.Store.ReadAsync((client, token) => client.GetDataAsync(tree.Tail, token), cancellation).ConfigureAwait(false)
+            is not { } tail
+        )
         {
             await new BacklogRemoval(services).RunAsync(tree, cancellation).ConfigureAwait(false);
             return;
         }
 
-        SegmentName[] delivered = await QueueReader.RunAsync(services, tree, (reader, token) => reader.ListAsync(Shelf.Deliveries, token), cancellation).ConfigureAwait(false);
+        SegmentName[] delivered = await QueueReader
+            .RunAsync(services, tree, (reader, token) => reader.ListAsync(Shelf.Deliveries, token), cancellation)
+            .ConfigureAwait(false);
         SegmentName[] lookedAtAnew = InTurn(delivered);
         foreach (SegmentName segment in delivered)
         {
             await TimeDeliveriesAsync(tree, segment, lookedAtAnew.Contains(segment), cancellation).ConfigureAwait(false);
         }
 
-        SegmentName[] segments = await QueueReader.RunAsync(services, tree, (reader, token) => reader.ListAsync(Shelf.Messages, token), cancellation).ConfigureAwait(false);
+        SegmentName[] segments = await QueueReader
+            .RunAsync(services, tree, (reader, token) => reader.ListAsync(Shelf.Messages, token), cancellation)
+            .ConfigureAwait(false);
         await RemoveExpiredAsync(tree, segments, cancellation).ConfigureAwait(false);
         if (TailRecord.TryParse(tail.Data) is { } record)
         {
@@ -71,7 +80,9 @@ internal sealed class QueueSweep(QueueServices services, DeliveryMoves moves)
 
     /// <summary>The few segments that it is the turn of.</summary>
     private SegmentName[] InTurn(SegmentName[] segments) =>
-        segments.Length == 0 ? [] : segments.Chunk(SegmentsInTurn).ElementAt(_sweeps % ((segments.Length + SegmentsInTurn - 1) / SegmentsInTurn));
+        segments.Length == 0
+            ? []
+            : segments.Chunk(SegmentsInTurn).ElementAt(_sweeps % ((segments.Length + SegmentsInTurn - 1) / SegmentsInTurn));
 
     /// <summary>Times what no instance may be timing: leases and delays.</summary>
     /// <param name="tree">The queue.</param>
@@ -80,15 +91,23 @@ internal sealed class QueueSweep(QueueServices services, DeliveryMoves moves)
     /// <param name="cancellation">Gives up.</param>
     private async Task TimeDeliveriesAsync(QueueTree tree, SegmentName segment, bool looksAnew, CancellationToken cancellation)
     {
-        SegmentContent content = await QueueReader.RunAsync(services, tree, (reader, token) => reader.ReadAsync(segment, token), cancellation).ConfigureAwait(false);
+        SegmentContent content = await QueueReader
+            .RunAsync(services, tree, (reader, token) => reader.ReadAsync(segment, token), cancellation)
+            .ConfigureAwait(false);
         // What is timed may be what the message was before: a delay that an operator has ended, or a lease that was given back.
-        IEnumerable<MessageName> untimed = content.On(Shelf.Deliveries).Except(content.On(Shelf.Returned)).Except(content.On(Shelf.Dead))
-            .Where(name => content.On(Shelf.Delayed).Contains(name)
-                ? looksAnew || !services.Delays.Contains(tree.Delivery(name))
-                : !services.Leases.IsObserved(tree.Delivery(name)));
+        IEnumerable<MessageName> untimed = content
+            .On(Shelf.Deliveries)
+            .Except(content.On(Shelf.Returned))
+            .Except(content.On(Shelf.Dead))
+            .Where(name =>
+                content.On(Shelf.Delayed).Contains(name)
+                    ? looksAnew || !services.Delays.Contains(tree.Delivery(name))
+                    : !services.Leases.IsObserved(tree.Delivery(name))
+            );
         foreach (MessageName[] names in untimed.Chunk(ReadAtOnce))
         {
-            IEnumerable<SeenDelivery> found = await QueueReader.RunAsync(services, tree, (reader, token) => reader.ReadDeliveriesAsync(names, token), cancellation)
+            IEnumerable<SeenDelivery> found = await QueueReader
+                .RunAsync(services, tree, (reader, token) => reader.ReadDeliveriesAsync(names, token), cancellation)
                 .ConfigureAwait(false);
             foreach ((MessageName name, int version, DeliveryRecord record) in found)
             {
@@ -110,7 +129,8 @@ internal sealed class QueueSweep(QueueServices services, DeliveryMoves moves)
     {
         foreach (SegmentName segment in InTurn(segments))
         {
-            IReadOnlyList<ReadyMessage> ready = await QueueReader.RunAsync(services, tree, (reader, token) => reader.ReadReadyAsync(segment, token), cancellation)
+            IReadOnlyList<ReadyMessage> ready = await QueueReader
+                .RunAsync(services, tree, (reader, token) => reader.ReadReadyAsync(segment, token), cancellation)
                 .ConfigureAwait(false);
             long now = services.Time.Now;
             foreach (ReadyMessage[] expired in ready.Where(message => message.Name.HasExpired(now)).Chunk(RemovedAtOnce))
@@ -126,13 +146,16 @@ internal sealed class QueueSweep(QueueServices services, DeliveryMoves moves)
     /// </summary>
     private async Task RemoveFinishedAsync(QueueTree tree, SegmentName[] segments, CancellationToken cancellation)
     {
-        SegmentSizes sizes = await QueueReader.RunAsync(services, tree, (reader, token) => reader.ReadSizesAsync(segments, token), cancellation).ConfigureAwait(false);
+        SegmentSizes sizes = await QueueReader
+            .RunAsync(services, tree, (reader, token) => reader.ReadSizesAsync(segments, token), cancellation)
+            .ConfigureAwait(false);
         foreach (SegmentName segment in segments)
         {
             Shelf[] directories = [.. sizes.Directories(segment)];
             if (Array.TrueForAll(directories, shelf => sizes.Of(shelf, segment) == 0))
             {
-                await DeleteAsync(tree, directories.Select(shelf => (tree.Segment(shelf, segment), -1)), cancellation).ConfigureAwait(false);
+                await DeleteAsync(tree, directories.Select(shelf => (tree.Segment(shelf, segment), -1)), cancellation)
+                    .ConfigureAwait(false);
             }
         }
     }
@@ -143,21 +166,34 @@ internal sealed class QueueSweep(QueueServices services, DeliveryMoves moves)
         foreach (string shard in await services.Store.GetNamesAsync(tree.Keys, cancellation).ConfigureAwait(false))
         {
             string parent = $"{tree.Keys}/{shard}";
-            foreach (string[] names in (await services.Store.GetNamesAsync(parent, cancellation).ConfigureAwait(false)).Chunk(RemovedAtOnce))
+            foreach (
+                string[] names in (await services.Store.GetNamesAsync(parent, cancellation).ConfigureAwait(false)).Chunk(RemovedAtOnce)
+            )
             {
                 string[] paths = [.. names.Select(name => $"{parent}/{name}")];
-                List<(string, int)> outdated = await services.Store.ReadAsync((client, token) => FindOutdatedAsync(client, tree, paths, token), cancellation).ConfigureAwait(false);
+                List<(string, int)> outdated = await services
+                    .Store.ReadAsync((client, token) => FindOutdatedAsync(client, tree, paths, token), cancellation)
+                    .ConfigureAwait(false);
                 await DeleteAsync(tree, outdated, cancellation).ConfigureAwait(false);
             }
         }
     }
 
-    private async Task<List<(string Path, int Version)>> FindOutdatedAsync(ZooKeeperClient client, QueueTree tree, string[] paths, CancellationToken cancellation)
+    private async Task<List<(string Path, int Version)>> FindOutdatedAsync(
+        ZooKeeperClient client,
+        QueueTree tree,
+        string[] paths,
+        CancellationToken cancellation
+    )
     {
         NodeData?[] keys = await services.Reads.GetDataAsync(client, paths, latest: false, cancellation).ConfigureAwait(false);
         var reader = new QueueReader(services.Reads, client, tree);
-        bool[] hold = await Task.WhenAll(keys.Select(async key =>
-            key is null || await reader.HolderAsync(key, services.Time.Now, cancellation).ConfigureAwait(false) is not null)).ConfigureAwait(false);
+        bool[] hold = await Task.WhenAll(
+                keys.Select(async key =>
+                    key is null || await reader.HolderAsync(key, services.Time.Now, cancellation).ConfigureAwait(false) is not null
+                )
+            )
+            .ConfigureAwait(false);
         return [.. paths.Index().Where(path => !hold[path.Index]).Select(path => (path.Item, keys[path.Index]!.Stat.Version))];
     }
 

@@ -67,8 +67,7 @@ internal sealed class AtomicWrite(string resource)
     internal Action<CommitResult>? Unclaimed { get; init; }
 
     /// <summary>Adds the creation of a node. No sequential one: its name would be lost with the reply.</summary>
-    internal AtomicWrite Create(string path, ReadOnlyMemory<byte> data, CreateMode mode) =>
-        Add(new UnitOperation.Create(path, data, mode));
+    internal AtomicWrite Create(string path, ReadOnlyMemory<byte> data, CreateMode mode) => Add(new UnitOperation.Create(path, data, mode));
 
     /// <summary>
     /// Adds the creation of a node that every listing of its directory must show, although that directory may have been removed and made again a

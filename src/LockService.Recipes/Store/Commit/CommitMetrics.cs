@@ -16,15 +16,33 @@ internal sealed class CommitMetrics : IDisposable
 
     internal CommitMetrics()
     {
-        Meter.CreateObservableUpDownCounter("lockservice.commit.waiting", () => Sum(lane => lane.Waiting), "{unit}", "Units that wait for a batch");
+        Meter.CreateObservableUpDownCounter(
+            "lockservice.commit.waiting",
+            () => Sum(lane => lane.Waiting),
+            "{unit}",
+            "Units that wait for a batch"
+        );
 
         // These are there with 0 from the beginning: an alert sees the first event only if there was a value before it.
-        Meter.CreateObservableCounter("lockservice.commit.resends", () => Sum(lane => lane.Resends), "{attempt}", "Batches sent again, after a refusal or a lost answer");
+        Meter.CreateObservableCounter(
+            "lockservice.commit.resends",
+            () => Sum(lane => lane.Resends),
+            "{attempt}",
+            "Batches sent again, after a refusal or a lost answer"
+        );
         Meter.CreateObservableCounter(
             "lockservice.commit.failures",
-            () => Enum.GetValues<UnitFailure>().SelectMany(reason => Sum(lane => lane.Failures(reason), new KeyValuePair<string, object?>("reason", reason.ToString().ToLowerInvariant()))),
+            () =>
+                Enum.GetValues<UnitFailure>()
+                    .SelectMany(reason =>
+                        Sum(
+                            lane => lane.Failures(reason),
+                            new KeyValuePair<string, object?>("reason", reason.ToString().ToLowerInvariant())
+                        )
+                    ),
             "{unit}",
-            "Units that were not committed, by reason: refused, unavailable, unknown");
+            "Units that were not committed, by reason: refused, unavailable, unknown"
+        );
     }
 
     internal Meter Meter { get; } = new(MeterName);
@@ -41,7 +59,9 @@ internal sealed class CommitMetrics : IDisposable
 
     /// <summary>Lanes of one name are one for operators: the contended ones are.</summary>
     private IEnumerable<Measurement<long>> Sum(Func<LaneMetrics, long> count, params KeyValuePair<string, object?>[] tags) =>
-        _lanes.GroupBy(lane => lane.Name).Select(same => new Measurement<long>(same.Sum(count), [new KeyValuePair<string, object?>("lane", same.Key), .. tags]));
+        _lanes
+            .GroupBy(lane => lane.Name)
+            .Select(same => new Measurement<long>(same.Sum(count), [new KeyValuePair<string, object?>("lane", same.Key), .. tags]));
 }
 
 /// <summary>What one lane measures. The meter gives all lanes the same instruments.</summary>
@@ -50,15 +70,39 @@ internal sealed class LaneMetrics(Meter meter, string name, UnitQueue waiting)
     private static readonly InstrumentAdvice<int> s_sizes = new() { HistogramBucketBoundaries = [1, 2, 5, 10, 20, 50, 100, 200] };
 
     /// <summary>From a fast disk to the deadline of a call.</summary>
-    private static readonly InstrumentAdvice<double> s_times = new() { HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5] };
+    private static readonly InstrumentAdvice<double> s_times = new()
+    {
+        HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5],
+    };
 
-    private readonly Histogram<int> _units = meter.CreateHistogram("lockservice.commit.batch.units", "{unit}", "Units in a batch", null, s_sizes);
-    private readonly Histogram<int> _operations =
-        meter.CreateHistogram("lockservice.commit.batch.operations", "{operation}", "Operations in a batch, without the marker's", null, s_sizes);
-    private readonly Histogram<double> _wait =
-        meter.CreateHistogram("lockservice.commit.wait", "s", "Time from a unit's submission to its first sending", null, s_times);
-    private readonly Histogram<double> _duration =
-        meter.CreateHistogram("lockservice.commit.duration", "s", "Time from a batch's first sending to its settlement", null, s_times);
+    private readonly Histogram<int> _units = meter.CreateHistogram(
+        "lockservice.commit.batch.units",
+        "{unit}",
+        "Units in a batch",
+        null,
+        s_sizes
+    );
+    private readonly Histogram<int> _operations = meter.CreateHistogram(
+        "lockservice.commit.batch.operations",
+        "{operation}",
+        "Operations in a batch, without the marker's",
+        null,
+        s_sizes
+    );
+    private readonly Histogram<double> _wait = meter.CreateHistogram(
+        "lockservice.commit.wait",
+        "s",
+        "Time from a unit's submission to its first sending",
+        null,
+        s_times
+    );
+    private readonly Histogram<double> _duration = meter.CreateHistogram(
+        "lockservice.commit.duration",
+        "s",
+        "Time from a batch's first sending to its settlement",
+        null,
+        s_times
+    );
     private readonly KeyValuePair<string, object?> _lane = new("lane", name);
     private readonly long[] _failures = new long[Enum.GetValues<UnitFailure>().Length];
     private long _resends;

@@ -38,7 +38,10 @@ internal sealed class ContendedResources(TimeProvider clock)
         {
             long now = clock.GetTimestamp();
             _seen.AddOrUpdate(
-                resource, _ => new Collisions(1, now), (_, seen) => new Collisions(IsRecent(seen) ? Math.Min(seen.Count + 1, Threshold) : 1, now));
+                resource,
+                _ => new Collisions(1, now),
+                (_, seen) => new Collisions(IsRecent(seen) ? Math.Min(seen.Count + 1, Threshold) : 1, now)
+            );
         }
     }
 

@@ -41,7 +41,9 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly LaneMarker _marker;
     private readonly UnitQueue _waiting;
-    private readonly Channel<bool> _work = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<bool> _work = Channel.CreateBounded<bool>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
+    );
     private readonly BackgroundLoop _loop = new();
     private readonly Alarm _deadlines;
     private volatile Batch? _underWay;
@@ -59,7 +61,8 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
         CommitMetrics metrics,
         SendTimes times,
         TimeProvider clock,
-        ILogger<GroupCommitter> logger)
+        ILogger<GroupCommitter> logger
+    )
     {
         (_sessions, _marker, _waiting, _recent, _times, _clock, _logger) = (sessions, marker, waiting, recent, times, clock, logger);
         _metrics = metrics.For(name, _waiting);
@@ -79,7 +82,10 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
     {
         cancellation.ThrowIfCancellationRequested();
         using Activity? activity = Tracing.Start("change");
-        var pending = new PendingUnit(unit, deadline.Timestamp, _clock.GetTimestamp()) { Activity = activity is null ? null : Tracing.Enqueue() };
+        var pending = new PendingUnit(unit, deadline.Timestamp, _clock.GetTimestamp())
+        {
+            Activity = activity is null ? null : Tracing.Enqueue(),
+        };
         try
         {
             if (_loop.Stopping.IsCancellationRequested || !_waiting.TryAdd(pending))
@@ -166,7 +172,7 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
     {
         using Activity? activity = Tracing.StartShared("transaction", batch.DequeueActivities());
         long? firstSentAt = null;
-        for (int failures = 0; ;)
+        for (int failures = 0; ; )
         {
             Attempt? attempt = null;
             try
@@ -191,7 +197,10 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
                 }
 
                 Task<TransactionResult> commit = client.CommitAsync(attempt.Transaction, _loop.Stopping);
-                StatesBehind? states = (batch.WasRefused || _lastWasRefused) && attempt.Units.Length > 1 ? new StatesBehind(attempt.Units, client, _loop.Stopping) : null;
+                StatesBehind? states =
+                    (batch.WasRefused || _lastWasRefused) && attempt.Units.Length > 1
+                        ? new StatesBehind(attempt.Units, client, _loop.Stopping)
+                        : null;
                 TransactionResult result = await commit.ConfigureAwait(false);
                 if (await TakeInAsync(batch, attempt, result, states, firstSentAt.Value).ConfigureAwait(false))
                 {
@@ -235,7 +244,11 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
         {
             (PendingUnit unit, int index) = attempt.OwnerOf(result.FailedIndex);
             batch.Refuse(unit, CommitResult.Refused(unit.Unit, result.Error, index));
-            foreach ((PendingUnit outdated, CommitResult refusal) in states is null ? [] : await states.FindOutdatedAsync(unit).ConfigureAwait(false))
+            foreach (
+                (PendingUnit outdated, CommitResult refusal) in states is null
+                    ? []
+                    : await states.FindOutdatedAsync(unit).ConfigureAwait(false)
+            )
             {
                 batch.Refuse(outdated, refusal);
             }
@@ -338,7 +351,11 @@ internal sealed partial class GroupCommitter : IAsyncDisposable
         [LoggerMessage(32, LogLevel.Warning, "The lane's marker was lost ({Error}); going on with a new one")]
         internal static partial void MarkerLost(ILogger logger, ErrorCode error);
 
-        [LoggerMessage(33, LogLevel.Error, "The lane's marker was lost while a batch's outcome was open; its callers are told that it is unknown")]
+        [LoggerMessage(
+            33,
+            LogLevel.Error,
+            "The lane's marker was lost while a batch's outcome was open; its callers are told that it is unknown"
+        )]
         internal static partial void OutcomeLost(ILogger logger);
 
         [LoggerMessage(35, LogLevel.Error, "A batch could not be settled")]

@@ -26,7 +26,13 @@ internal sealed class GroupCommitters : IAsyncDisposable
     private readonly CoordinationOptions _options;
     private readonly TimeProvider _clock;
 
-    internal GroupCommitters(SessionKeeper sessions, CoordinationOptions options, string instanceId, TimeProvider clock, ILoggerFactory logs)
+    internal GroupCommitters(
+        SessionKeeper sessions,
+        CoordinationOptions options,
+        string instanceId,
+        TimeProvider clock,
+        ILoggerFactory logs
+    )
     {
         _options = options;
         _clock = clock;
@@ -41,16 +47,19 @@ internal sealed class GroupCommitters : IAsyncDisposable
             var recent = new RecentTransactions(() => Budget.RecentBytes);
             return
             [
-                .. Enumerable.Range(first, count).Select(number => new GroupCommitter(
-                    sessions,
-                    name,
-                    new LaneMarker($"{PathOf(options.Root)}/{instanceId}-{number}", options.MarkerVersions),
-                    new UnitQueue(MaxWaitingUnits / count, MaxWaitingBytes / count),
-                    recent,
-                    _metrics,
-                    SendTimes,
-                    clock,
-                    logs.CreateLogger<GroupCommitter>())),
+                .. Enumerable
+                    .Range(first, count)
+                    .Select(number => new GroupCommitter(
+                        sessions,
+                        name,
+                        new LaneMarker($"{PathOf(options.Root)}/{instanceId}-{number}", options.MarkerVersions),
+                        new UnitQueue(MaxWaitingUnits / count, MaxWaitingBytes / count),
+                        recent,
+                        _metrics,
+                        SendTimes,
+                        clock,
+                        logs.CreateLogger<GroupCommitter>()
+                    )),
             ];
         }
     }
@@ -94,7 +103,8 @@ internal sealed class GroupCommitters : IAsyncDisposable
 
     /// <summary>The same for a call that begins now.</summary>
     /// <inheritdoc cref="GroupCommitter.CommitAsync"/>
-    internal Task<CommitResult> CommitAsync(AtomicWrite unit, CancellationToken cancellation) => CommitAsync(unit, NewDeadline(), cancellation);
+    internal Task<CommitResult> CommitAsync(AtomicWrite unit, CancellationToken cancellation) =>
+        CommitAsync(unit, NewDeadline(), cancellation);
 
     public async ValueTask DisposeAsync()
     {

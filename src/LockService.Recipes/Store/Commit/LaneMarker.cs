@@ -59,7 +59,8 @@ internal sealed class LaneMarker(string pathPrefix, int maxVersion)
     /// <summary>Reads the number of the attempt that was applied last, and the node's state since then; null if the node is gone or not ours.</summary>
     internal async Task<(long Number, Stat Marker)?> ReadAsync(ZooKeeperClient client, CancellationToken cancellation)
     {
-        return await StoreCalls.GetLatestAsync(client, Path, cancellation).ConfigureAwait(false) is { } node
+        return
+            await StoreCalls.GetLatestAsync(client, Path, cancellation).ConfigureAwait(false) is { } node
             && long.TryParse(node.Data.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
             ? (number, node.Stat)
             : null;

@@ -86,7 +86,9 @@ internal sealed class MultiDocumentTransaction(RecipeServices services, IEnumera
 
                 TimeSpan write = services.Clock.GetElapsedTime(began);
                 await RecoverAsync(used, unit, result, deadline).ConfigureAwait(false);
-                bool hasAsked = ++refusals % RefusalsBeforeAsking == 0 && await AskForTurnAsync(used, TurnTaking.PauseFor(write), deadline).ConfigureAwait(false);
+                bool hasAsked =
+                    ++refusals % RefusalsBeforeAsking == 0
+                    && await AskForTurnAsync(used, TurnTaking.PauseFor(write), deadline).ConfigureAwait(false);
                 if (refusals >= QuickAttempts && !hasAsked)
                 {
                     await Task.Delay(s_pause * (0.5 + Chance.Share()), services.Clock, CancellationToken.None).ConfigureAwait(false);
@@ -139,8 +141,9 @@ internal sealed class MultiDocumentTransaction(RecipeServices services, IEnumera
     private async Task ReadAsync(Deadline deadline)
     {
         string[] paths = [.. _parts.SelectMany(part => part.Nodes)];
-        NodeData?[] nodes = await services.Store.ReadAsync(
-            (client, token) => services.Reads.GetDataAsync(client, paths, latest: true, token), deadline).ConfigureAwait(false);
+        NodeData?[] nodes = await services
+            .Store.ReadAsync((client, token) => services.Reads.GetDataAsync(client, paths, latest: true, token), deadline)
+            .ConfigureAwait(false);
         int from = 0;
         foreach (TransactionParticipant part in _parts)
         {
@@ -184,7 +187,10 @@ internal sealed class MultiDocumentTransaction(RecipeServices services, IEnumera
         }
 
         // Another version of a child, or of what goes with one, is no part's own state: whoever named the version has to learn of it.
-        TransactionParticipant[] owners = refusal.Error == ErrorCode.BadVersion ? Array.FindAll(used, part => failed.StartsWith($"{part.Resource}/", StringComparison.Ordinal)) : [];
+        TransactionParticipant[] owners =
+            refusal.Error == ErrorCode.BadVersion
+                ? Array.FindAll(used, part => failed.StartsWith($"{part.Resource}/", StringComparison.Ordinal))
+                : [];
         foreach (TransactionParticipant part in owners.Length > 0 ? owners : used)
         {
             await part.RecoverAsync(unit, refusal, deadline).ConfigureAwait(false);

@@ -12,24 +12,26 @@ internal sealed class OtherLanes(StoreCalls store, CoordinationOptions options, 
 
     /// <summary>Reads how far the other instances have come. The same answer again means that they have committed nothing in between.</summary>
     /// <exception cref="StoreUnavailableException">They could not be read.</exception>
-    internal Task<OthersState> ReadAsync(CancellationToken cancellation) => store.ReadAsync(
-        async (client, token) =>
-        {
-            // A marker that came and went between two reads has changed the parent, so that it is not missed.
-            NodeChildren? markers = await client.GetChildrenAsync(_parent, token).ConfigureAwait(false);
-            string[] others = [.. (markers?.Names ?? []).Where(marker => LaneMarker.InstanceOf(marker) != instanceId)];
-            long last = 0;
-            if (others.Length > 0)
+    internal Task<OthersState> ReadAsync(CancellationToken cancellation) =>
+        store.ReadAsync(
+            async (client, token) =>
             {
-                var batch = new ReadBatch();
-                Array.ForEach(others, marker => batch.GetData($"{_parent}/{marker}"));
-                ReadBatchResult read = await client.ReadAsync(batch, token).ConfigureAwait(false);
-                last = others.Select((_, i) => read.Data(i)?.Stat.ModifiedZxid ?? 0).Max();
-            }
+                // A marker that came and went between two reads has changed the parent, so that it is not missed.
+                NodeChildren? markers = await client.GetChildrenAsync(_parent, token).ConfigureAwait(false);
+                string[] others = [.. (markers?.Names ?? []).Where(marker => LaneMarker.InstanceOf(marker) != instanceId)];
+                long last = 0;
+                if (others.Length > 0)
+                {
+                    var batch = new ReadBatch();
+                    Array.ForEach(others, marker => batch.GetData($"{_parent}/{marker}"));
+                    ReadBatchResult read = await client.ReadAsync(batch, token).ConfigureAwait(false);
+                    last = others.Select((_, i) => read.Data(i)?.Stat.ModifiedZxid ?? 0).Max();
+                }
 
-            return new OthersState(markers?.Stat.ChildrenZxid ?? 0, last);
-        },
-        cancellation);
+                return new OthersState(markers?.Stat.ChildrenZxid ?? 0, last);
+            },
+            cancellation
+        );
 }
 
 /// <summary>How far the other instances have come.</summary>

@@ -46,9 +46,11 @@ internal sealed class PendingUnit(AtomicWrite unit, long deadline, long submitte
             return;
         }
 
-        _answer.TrySetException(TryWithdraw()
-            ? new StoreUnavailableException("ZooKeeper could not be reached in time.")
-            : new EffectUnknownException("ZooKeeper's answer was lost or did not come in time."));
+        _answer.TrySetException(
+            TryWithdraw()
+                ? new StoreUnavailableException("ZooKeeper could not be reached in time.")
+                : new EffectUnknownException("ZooKeeper's answer was lost or did not come in time.")
+        );
     }
 
     /// <summary>The caller leaves. A unit that was sent may be carried out all the same.</summary>

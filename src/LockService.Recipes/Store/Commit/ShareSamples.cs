@@ -6,7 +6,8 @@ namespace LockService.Recipes.Store.Commit;
 
 /// <summary>Notes samples of what accounts store, past the requests that they come from, and removes those of which nothing is left.</summary>
 /// <remarks><code>&lt;account&gt;/&lt;random&gt;   persistent; data = see <see cref="ShareSample"/></code></remarks>
-internal sealed class ShareSamples(GroupCommitters lanes, StoreCalls store) : BatchingQueue<(string Account, ShareSample Sample)>(MaxWaiting)
+internal sealed class ShareSamples(GroupCommitters lanes, StoreCalls store)
+    : BatchingQueue<(string Account, ShareSample Sample)>(MaxWaiting)
 {
     private const int MaxWaiting = 10_000;
 
@@ -34,8 +35,11 @@ internal sealed class ShareSamples(GroupCommitters lanes, StoreCalls store) : Ba
         foreach (string[] names in (await store.GetNamesAsync(account, cancellation).ConfigureAwait(false)).Chunk(Chunk))
         {
             string[] paths = [.. names.Select(name => $"{account}/{name}")];
-            string[] outdated = await store.ReadAsync((client, token) => FindOutdatedAsync(client, paths, token), cancellation).ConfigureAwait(false);
-            await Task.WhenAll(outdated.Select(path => lanes.CommitAsync(new AtomicWrite(path).Delete(path, -1), cancellation))).ConfigureAwait(false);
+            string[] outdated = await store
+                .ReadAsync((client, token) => FindOutdatedAsync(client, paths, token), cancellation)
+                .ConfigureAwait(false);
+            await Task.WhenAll(outdated.Select(path => lanes.CommitAsync(new AtomicWrite(path).Delete(path, -1), cancellation)))
+                .ConfigureAwait(false);
         }
     }
 
@@ -49,22 +53,26 @@ internal sealed class ShareSamples(GroupCommitters lanes, StoreCalls store) : Ba
         {
             foreach (string account in Round.Select(one => one.Account).Distinct())
             {
-                await store.ReadAsync((client, token) => NodeTree.EnsureAsync(client, account, default, token), CancellationToken.None).ConfigureAwait(false);
+                await store
+                    .ReadAsync((client, token) => NodeTree.EnsureAsync(client, account, default, token), CancellationToken.None)
+                    .ConfigureAwait(false);
             }
         }
     }
 
     /// <summary>They are left out: the sums are about right all the same.</summary>
-    protected override void Fail(Exception failure)
-    {
-    }
+    protected override void Fail(Exception failure) { }
 
     private static async Task<string[]> FindOutdatedAsync(ZooKeeperClient client, string[] paths, CancellationToken cancellation)
     {
-        ReadBatchResult read = await client.ReadAsync(paths.Aggregate(new ReadBatch(), (batch, path) => batch.GetData(path)), cancellation).ConfigureAwait(false);
+        ReadBatchResult read = await client
+            .ReadAsync(paths.Aggregate(new ReadBatch(), (batch, path) => batch.GetData(path)), cancellation)
+            .ConfigureAwait(false);
         ShareSample?[] samples = [.. paths.Select((_, i) => read.Data(i) is { } node ? ShareSample.Parse(node.Data.Span) : null)];
         Stat?[] states = await Task.WhenAll(
-            samples.Select(sample => sample is null ? Task.FromResult<Stat?>(null) : client.ExistsAsync(sample.Path, cancellation))).ConfigureAwait(false);
+                samples.Select(sample => sample is null ? Task.FromResult<Stat?>(null) : client.ExistsAsync(sample.Path, cancellation))
+            )
+            .ConfigureAwait(false);
         return [.. paths.Where((_, i) => samples[i] is { } sample && !sample.IsLeftIn(states[i]))];
     }
 }
@@ -83,9 +91,12 @@ internal sealed record ShareSample(long Zxid, bool IsLarge, string Path)
 
     /// <returns>Null if it is something else.</returns>
     internal static ShareSample? Parse(ReadOnlySpan<byte> text) =>
-        Encoding.UTF8.GetString(text).Split(' ', 3) is [var zxid, var kind, var path] ? new(long.Parse(zxid, CultureInfo.InvariantCulture), kind == Data, path) : null;
+        Encoding.UTF8.GetString(text).Split(' ', 3) is [var zxid, var kind, var path]
+            ? new(long.Parse(zxid, CultureInfo.InvariantCulture), kind == Data, path)
+            : null;
 
-    internal byte[] ToBytes() => Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Zxid} {(IsLarge ? Data : Node)} {Path}"));
+    internal byte[] ToBytes() =>
+        Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Zxid} {(IsLarge ? Data : Node)} {Path}"));
 
     /// <summary>Whether there is anything left of it.</summary>
     internal bool IsLeftIn(Stat? node) => node is { } present && Zxid == (IsLarge ? present.ModifiedZxid : present.CreatedZxid);

@@ -17,7 +17,10 @@ internal sealed class StatesBehind
 
     /// <summary>Sends the reads; to be called right after the batch was sent.</summary>
     internal StatesBehind(PendingUnit[] units, ZooKeeperClient client, CancellationToken cancellation) =>
-        (_units, _nodes) = (units, ReadAsync(client, [.. units.SelectMany(unit => unit.Unit.Operations).SelectMany(NodesOf).Distinct()], cancellation));
+        (_units, _nodes) = (
+            units,
+            ReadAsync(client, [.. units.SelectMany(unit => unit.Unit.Operations).SelectMany(NodesOf).Distinct()], cancellation)
+        );
 
     /// <summary>Finds the units that cannot be committed any more.</summary>
     /// <param name="refused">The one because of which the batch was refused; it is left out.</param>
@@ -81,7 +84,9 @@ internal sealed class StatesBehind
             ErrorCode? error = operation switch
             {
                 UnitOperation.Create when node is not null => ErrorCode.NodeExists,
-                UnitOperation.Create when ParentOf(operation.Path) is var parent => changed.Contains(parent) || own.Contains(parent) ? null : Compare(nodes[parent], -1),
+                UnitOperation.Create when ParentOf(operation.Path) is var parent => changed.Contains(parent) || own.Contains(parent)
+                    ? null
+                    : Compare(nodes[parent], -1),
                 UnitOperation.Delete when node is { ChildCount: > 0 } => null,
                 UnitOperation.Delete deletion => Compare(node, deletion.Version),
                 UnitOperation.SetData change => Compare(node, change.Version),
@@ -98,7 +103,9 @@ internal sealed class StatesBehind
     }
 
     private static ErrorCode Compare(Stat? node, int version) =>
-        node is not { } present ? ErrorCode.NoNode : version == -1 || version == present.Version ? ErrorCode.Ok : ErrorCode.BadVersion;
+        node is not { } present ? ErrorCode.NoNode
+        : version == -1 || version == present.Version ? ErrorCode.Ok
+        : ErrorCode.BadVersion;
 
     private static string ParentOf(string path) => path[..Math.Max(1, path.LastIndexOf('/'))];
 }

@@ -47,8 +47,10 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
     internal bool IsNearlyFull => Stored is var (used, limit) && used > limit / 10 * 9;
 
     /// <summary>How many names of each kind there are, of those kinds that were asked for.</summary>
-    internal IEnumerable<(string Kind, int Names)> Names => _usage.Directories
-        .Where(one => one.Key.LastIndexOf('/') == options.Root.Length).Select(one => (one.Key[(one.Key.LastIndexOf('/') + 1)..], one.Value));
+    internal IEnumerable<(string Kind, int Names)> Names =>
+        _usage
+            .Directories.Where(one => one.Key.LastIndexOf('/') == options.Root.Length)
+            .Select(one => (one.Key[(one.Key.LastIndexOf('/') + 1)..], one.Value));
 
     /// <summary>How many names of one kind there may be.</summary>
     internal int NamesLimit => _limits.Names;
@@ -63,7 +65,8 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
     /// <param name="directory">A directory that has names which are over.</param>
     /// <param name="reclaim">Removes them.</param>
     /// <returns>What has it made sooner.</returns>
-    internal Reclaim WhenShort(string directory, Func<CancellationToken, Task> reclaim) => _reclaims[directory] = new Reclaim(reclaim, clock);
+    internal Reclaim WhenShort(string directory, Func<CancellationToken, Task> reclaim) =>
+        _reclaims[directory] = new Reclaim(reclaim, clock);
 
     /// <summary>Has everything removed that is over, unless that was done a moment ago.</summary>
     internal void MakeRoom()
@@ -86,7 +89,14 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
         }
 
         bool isNew = _usage.Follow(directory);
-        await _usage.RefreshAsync(isNew ? TimeSpan.Zero : isExact ? s_maxAgeOfRefusal : s_maxAge, CancellationToken.None).ConfigureAwait(false);
+        await _usage
+            .RefreshAsync(
+                isNew ? TimeSpan.Zero
+                    : isExact ? s_maxAgeOfRefusal
+                    : s_maxAge,
+                CancellationToken.None
+            )
+            .ConfigureAwait(false);
         return _usage.NamesIn(directory);
     }
 
@@ -94,7 +104,9 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
     /// <exception cref="QuotaExceededException">There is none.</exception>
     /// <exception cref="StoreUnavailableException">ZooKeeper did not tell in time whether there is.</exception>
     internal Task RequireRoomAsync(int bytes, CancellationToken cancellation) =>
-        _instances is null ? Task.CompletedTask : ThrowIfFullAsync(new AtomicWrite("") { GrowsBy = bytes }, StoreLimits.NodeBytes + bytes, cancellation);
+        _instances is null
+            ? Task.CompletedTask
+            : ThrowIfFullAsync(new AtomicWrite("") { GrowsBy = bytes }, StoreLimits.NodeBytes + bytes, cancellation);
 
     /// <summary>Is asked before a unit is submitted.</summary>
     /// <returns>What <see cref="Settle"/> is to be told when the unit's outcome is known.</returns>
@@ -161,9 +173,11 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
     private QuotaExceededException? Refusal(AtomicWrite unit, long bytes, List<string> growing)
     {
         long used = _usage.Bytes;
-        long limit = used + bytes > _limits.Lasting && Array.Exists(_leased, directory => unit.Resource.StartsWith(directory, StringComparison.Ordinal))
-            ? _limits.Stored
-            : _limits.Lasting;
+        long limit =
+            used + bytes > _limits.Lasting
+            && Array.Exists(_leased, directory => unit.Resource.StartsWith(directory, StringComparison.Ordinal))
+                ? _limits.Stored
+                : _limits.Lasting;
         limit += unit.Need == UnitNeed.New ? 0 : _limits.Reserve;
         if (used + bytes > limit)
         {
@@ -174,7 +188,12 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
         {
             if (_usage.NamesIn(directory) is var names && names >= _limits.Names)
             {
-                return new QuotaExceededException($"names of {directory[(directory.LastIndexOf('/') + 1)..]}", names, _limits.Names, RetryAfter);
+                return new QuotaExceededException(
+                    $"names of {directory[(directory.LastIndexOf('/') + 1)..]}",
+                    names,
+                    _limits.Names,
+                    RetryAfter
+                );
             }
         }
 
@@ -189,8 +208,12 @@ internal sealed class StoreBudget(StoreCalls store, CoordinationOptions options,
         {
             string path = operation.Path;
             int name = path.LastIndexOf('/');
-            if (operation is UnitOperation.Create && name > options.Root.Length && path.LastIndexOf('/', name - 1) == options.Root.Length
-                && !unit.Operations.Any(other => other is UnitOperation.Delete && other.Path == path))
+            if (
+                operation is UnitOperation.Create
+                && name > options.Root.Length
+                && path.LastIndexOf('/', name - 1) == options.Root.Length
+                && !unit.Operations.Any(other => other is UnitOperation.Delete && other.Path == path)
+            )
             {
                 growing.Add(path[..name]);
             }

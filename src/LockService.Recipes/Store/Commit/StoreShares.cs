@@ -94,7 +94,10 @@ internal sealed class StoreShares(GroupCommitters lanes, StoreCalls store, Coord
         for (int i = 0; account is not null && i < unit.Operations.Count; i++)
         {
             UnitOperation operation = unit.Operations[i];
-            if (unit.PartOf(i) is null && operation is UnitOperation.Create or UnitOperation.SetData { DataBytes: >= ShareSample.LargeBytes })
+            if (
+                unit.PartOf(i) is null
+                && operation is UnitOperation.Create or UnitOperation.SetData { DataBytes: >= ShareSample.LargeBytes }
+            )
             {
                 Charge(account, operation.Path, operation.DataBytes, written.Zxid);
             }

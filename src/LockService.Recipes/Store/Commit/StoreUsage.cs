@@ -94,17 +94,20 @@ internal sealed partial class StoreUsage
     {
         long before = Interlocked.Read(ref _added);
         string[] directories = [.. _names.Keys];
-        (long bytes, ReadBatchResult sizes) = await _store.ReadAsync(
-            async (client, token) =>
-            {
-                var batch = new ReadBatch();
-                Array.ForEach(directories, directory => batch.GetData(directory));
-                Task<long> stored = ReadBytesAsync(client, token);
-                Task<ReadBatchResult> read = client.ReadAsync(batch, token);
-                await Task.WhenAll(stored, read).ConfigureAwait(false);
-                return (await stored.ConfigureAwait(false), await read.ConfigureAwait(false));
-            },
-            CancellationToken.None).ConfigureAwait(false);
+        (long bytes, ReadBatchResult sizes) = await _store
+            .ReadAsync(
+                async (client, token) =>
+                {
+                    var batch = new ReadBatch();
+                    Array.ForEach(directories, directory => batch.GetData(directory));
+                    Task<long> stored = ReadBytesAsync(client, token);
+                    Task<ReadBatchResult> read = client.ReadAsync(batch, token);
+                    await Task.WhenAll(stored, read).ConfigureAwait(false);
+                    return (await stored.ConfigureAwait(false), await read.ConfigureAwait(false));
+                },
+                CancellationToken.None
+            )
+            .ConfigureAwait(false);
         for (int i = 0; i < directories.Length; i++)
         {
             _names[directories[i]] = sizes.Error(i) == ErrorCode.Ok ? sizes.Data(i)!.Stat.ChildCount : 0;
@@ -169,8 +172,11 @@ internal sealed partial class StoreUsage
 
     private static partial class Log
     {
-        [LoggerMessage(36, LogLevel.Warning,
-            "ZooKeeper does not tell how much it stores ({Reason}): nothing keeps callers from filling its memory. The service must be allowed to create nodes below /zookeeper/quota")]
+        [LoggerMessage(
+            36,
+            LogLevel.Warning,
+            "ZooKeeper does not tell how much it stores ({Reason}): nothing keeps callers from filling its memory. The service must be allowed to create nodes below /zookeeper/quota"
+        )]
         internal static partial void Denied(ILogger logger, string reason);
     }
 }

@@ -25,9 +25,7 @@ internal abstract class TransactionParticipant(string resource)
     internal virtual Task GiveWayAsync() => Task.CompletedTask;
 
     /// <summary>Adds what asks other instances for a pause. Zero tells them that this one has had its turn. Default: they cannot be asked.</summary>
-    internal virtual void AddTurnNotice(AtomicWrite unit, TimeSpan pause)
-    {
-    }
+    internal virtual void AddTurnNotice(AtomicWrite unit, TimeSpan pause) { }
 
     /// <summary>Takes in the nodes, null for each that does not exist, and forgets what was decided on an earlier state.</summary>
     /// <exception cref="WrongKindException">Something else is kept there.</exception>
@@ -40,12 +38,8 @@ internal abstract class TransactionParticipant(string resource)
     internal virtual Task RecoverAsync(AtomicWrite unit, CommitResult refusal, Deadline deadline) => Task.CompletedTask;
 
     /// <summary>The change has happened.</summary>
-    internal virtual void Conclude(CommitResult written)
-    {
-    }
+    internal virtual void Conclude(CommitResult written) { }
 
     /// <summary>It has happened after its caller was told that nobody knows. The turn in the line is over by then.</summary>
-    internal virtual void ConcludeLate(CommitResult written)
-    {
-    }
+    internal virtual void ConcludeLate(CommitResult written) { }
 }

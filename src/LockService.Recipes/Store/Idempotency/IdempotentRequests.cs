@@ -56,14 +56,21 @@ internal sealed class IdempotentRequests(StoreCalls store, StoreShares shares, C
     /// <exception cref="IdempotencyInProgressException">This instance is serving the same request.</exception>
     /// <exception cref="IdempotencyMismatchException">The key was used for another request.</exception>
     internal Task<T> RunAsync<T>(
-        KeyedRequest? key, Func<OutcomeRecord?, Deadline, Task<T>> attempt, Func<StoredOutcome, Deadline, Task<(T Answer, bool Holds)>> replay)
+        KeyedRequest? key,
+        Func<OutcomeRecord?, Deadline, Task<T>> attempt,
+        Func<StoredOutcome, Deadline, Task<(T Answer, bool Holds)>> replay
+    )
     {
         Deadline deadline = Deadline.After(options.StoreDeadline, clock);
         return key is null ? attempt(null, deadline) : RunAsync(key, attempt, replay, deadline);
     }
 
     private async Task<T> RunAsync<T>(
-        KeyedRequest key, Func<OutcomeRecord?, Deadline, Task<T>> attempt, Func<StoredOutcome, Deadline, Task<(T Answer, bool Holds)>> replay, Deadline deadline)
+        KeyedRequest key,
+        Func<OutcomeRecord?, Deadline, Task<T>> attempt,
+        Func<StoredOutcome, Deadline, Task<(T Answer, bool Holds)>> replay,
+        Deadline deadline
+    )
     {
         await EnterAsync(key.Digest).ConfigureAwait(false);
         try
@@ -119,7 +126,12 @@ internal sealed class IdempotentRequests(StoreCalls store, StoreShares shares, C
         }
     }
 
-    private async Task<T> AttemptAsync<T>(Func<OutcomeRecord?, Deadline, Task<T>> attempt, OutcomeRecord record, bool isEnding, Deadline deadline)
+    private async Task<T> AttemptAsync<T>(
+        Func<OutcomeRecord?, Deadline, Task<T>> attempt,
+        OutcomeRecord record,
+        bool isEnding,
+        Deadline deadline
+    )
     {
         await shares.RequireRoomAsync(isEnding ? null : StoreAccount.Current, isNew: false).ConfigureAwait(false);
         await EnsureShardAsync(record.ShardPath, deadline).ConfigureAwait(false);
@@ -139,12 +151,17 @@ internal sealed class IdempotentRequests(StoreCalls store, StoreShares shares, C
             : throw new StoreUnavailableException($"ZooKeeper refuses the record of the request: {record.Refusal}.");
     }
 
-    private Task<StoredOutcome?> FindAsync(OutcomeRecord record, Deadline deadline) => store.ReadAsync(
-        async (client, token) => Outcome(record, await client.GetDataAsync(record.Path, token).ConfigureAwait(false)), deadline);
+    private Task<StoredOutcome?> FindAsync(OutcomeRecord record, Deadline deadline) =>
+        store.ReadAsync(
+            async (client, token) => Outcome(record, await client.GetDataAsync(record.Path, token).ConfigureAwait(false)),
+            deadline
+        );
 
-    private Task<StoredOutcome?> FindInSyncAsync(OutcomeRecord record, Deadline deadline) => store.ReadAsync(
-        async (client, token) => Outcome(record, await StoreCalls.GetLatestAsync(client, record.Path, token).ConfigureAwait(false)),
-        Extended(deadline));
+    private Task<StoredOutcome?> FindInSyncAsync(OutcomeRecord record, Deadline deadline) =>
+        store.ReadAsync(
+            async (client, token) => Outcome(record, await StoreCalls.GetLatestAsync(client, record.Path, token).ConfigureAwait(false)),
+            Extended(deadline)
+        );
 
     /// <summary>Whether the failure is about the request, and not about the service.</summary>
     private static bool IsRefusal(CoordinationException failure) =>
@@ -175,7 +192,8 @@ internal sealed class IdempotentRequests(StoreCalls store, StoreShares shares, C
 
             Task twin = _underWay.GetValueOrDefault(digest)?.Task ?? Task.CompletedTask;
             // Timers know whole milliseconds: what is left beyond them would be no wait, again and again.
-            await twin.WaitAsync(patience.Remaining(clock) + TimeSpan.FromMilliseconds(1), clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await twin.WaitAsync(patience.Remaining(clock) + TimeSpan.FromMilliseconds(1), clock)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

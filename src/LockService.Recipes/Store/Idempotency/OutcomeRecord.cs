@@ -58,7 +58,11 @@ internal sealed record RecordMark(string Name, string Fingerprint)
 {
     /// <summary>Adds the creation of the record to a unit.</summary>
     internal void AddTo(AtomicWrite unit, string root, ReadOnlySpan<byte> outcome) =>
-        unit.Create($"{IdempotentRequests.PathOf(root)}/{Name}", (byte[])[.. Convert.FromBase64String(Fingerprint), .. outcome], CreateMode.Persistent);
+        unit.Create(
+            $"{IdempotentRequests.PathOf(root)}/{Name}",
+            (byte[])[.. Convert.FromBase64String(Fingerprint), .. outcome],
+            CreateMode.Persistent
+        );
 
     /// <summary>Adds the condition that there is no record.</summary>
     internal void AddProof(AtomicWrite unit, string root)

@@ -37,7 +37,8 @@ internal sealed class RecordSigner(StoreCalls store, CoordinationOptions options
     }
 
     /// <summary>What the principal is told of its record; null if the secret is not known.</summary>
-    internal string? Sign(string? principal, string record) => _secret is { } secret ? record + SignatureOf(secret, principal, record) : null;
+    internal string? Sign(string? principal, string record) =>
+        _secret is { } secret ? record + SignatureOf(secret, principal, record) : null;
 
     /// <summary>The record of which the principal was told.</summary>
     /// <returns>Null if it was not.</returns>
@@ -47,7 +48,9 @@ internal sealed class RecordSigner(StoreCalls store, CoordinationOptions options
         byte[] secret = _secret ?? throw new StoreUnavailableException("ZooKeeper could not be asked in time whose records these are.");
         int length = Math.Max(0, signed.Length - SignatureCharacters);
         string expected = SignatureOf(secret, principal, signed[..length]);
-        return CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(expected), Encoding.UTF8.GetBytes(signed[length..])) ? signed[..length] : null;
+        return CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(expected), Encoding.UTF8.GetBytes(signed[length..]))
+            ? signed[..length]
+            : null;
     }
 
     /// <summary>

@@ -38,8 +38,12 @@ internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
     internal void Start(Func<bool> elected)
     {
         ILogger logger = services.Logs.CreateLogger<RecordSweeper>();
-        _loop.RunAlways(s_retryPause, services.Clock, stop => RunAsync(elected, stop), reason =>
-            BackgroundFailure.Tell(logger, LogLevel.Information, "The records of keyed requests could not be swept", reason));
+        _loop.RunAlways(
+            s_retryPause,
+            services.Clock,
+            stop => RunAsync(elected, stop),
+            reason => BackgroundFailure.Tell(logger, LogLevel.Information, "The records of keyed requests could not be swept", reason)
+        );
     }
 
     /// <summary>One round through all shards and the markers, with a pause after every few shards.</summary>
@@ -99,13 +103,16 @@ internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
     {
         while (true)
         {
-            NodeData? node = await services.Store.ReadAsync(
-                async (client, token) =>
-                {
-                    await NodeTree.EnsureAsync(client, _parent, default, token).ConfigureAwait(false);
-                    return await client.GetDataAsync(_parent, token).ConfigureAwait(false);
-                },
-                stop).ConfigureAwait(false);
+            NodeData? node = await services
+                .Store.ReadAsync(
+                    async (client, token) =>
+                    {
+                        await NodeTree.EnsureAsync(client, _parent, default, token).ConfigureAwait(false);
+                        return await client.GetDataAsync(_parent, token).ConfigureAwait(false);
+                    },
+                    stop
+                )
+                .ConfigureAwait(false);
             if (node is not null)
             {
                 AtomicWrite claim = new AtomicWrite(_parent).SetData(_parent, default, node.Stat.Version);
@@ -123,7 +130,9 @@ internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
         string[] shards = [.. Enumerable.Range(first, ShardsInStep).Select(shard => $"{_parent}/{shard:x3}")];
         var listing = new ReadBatch();
         Array.ForEach(shards, shard => listing.GetChildren(shard));
-        ReadBatchResult listed = await services.Store.ReadAsync((client, token) => client.ReadAsync(listing, token), stop).ConfigureAwait(false);
+        ReadBatchResult listed = await services
+            .Store.ReadAsync((client, token) => client.ReadAsync(listing, token), stop)
+            .ConfigureAwait(false);
         for (int i = 0; i < shards.Length; i++)
         {
             foreach (string[] names in (listed.Children(i) ?? []).Chunk(Chunk))
@@ -146,8 +155,13 @@ internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
     private async Task<bool> SweepMarkersAsync(long old, CancellationToken stop)
     {
         // The markers are listed first, so that their instances had time to register before the instances are listed.
-        IReadOnlyList<string> markers = await services.Store.GetNamesAsync(GroupCommitters.PathOf(services.Options.Root), stop).ConfigureAwait(false);
-        HashSet<string> instances = [.. await services.Store.GetNamesAsync(InstanceRegistry.PathOf(services.Options.Root), stop).ConfigureAwait(false)];
+        IReadOnlyList<string> markers = await services
+            .Store.GetNamesAsync(GroupCommitters.PathOf(services.Options.Root), stop)
+            .ConfigureAwait(false);
+        HashSet<string> instances =
+        [
+            .. await services.Store.GetNamesAsync(InstanceRegistry.PathOf(services.Options.Root), stop).ConfigureAwait(false),
+        ];
         IEnumerable<string> left = markers.Where(marker => !instances.Contains(LaneMarker.InstanceOf(marker)));
         foreach (string[] names in left.Chunk(Chunk))
         {
@@ -167,7 +181,9 @@ internal sealed class RecordSweeper(RecipeServices services) : IAsyncDisposable
     {
         var reading = new ReadBatch();
         Array.ForEach(paths, path => reading.GetData(path));
-        ReadBatchResult read = await services.Store.ReadAsync((client, token) => client.ReadAsync(reading, token), stop).ConfigureAwait(false);
+        ReadBatchResult read = await services
+            .Store.ReadAsync((client, token) => client.ReadAsync(reading, token), stop)
+            .ConfigureAwait(false);
         AtomicWrite unit = NewUnit();
         for (int i = 0; i < paths.Length; i++)
         {

@@ -26,7 +26,12 @@ internal sealed class SettledRecords(RecipeServices services)
             return others;
         }
 
-        foreach (string[] paths in names.Distinct().Select(name => $"{_parent}/{name![..KeyedRequest.ShardCharacters]}/{name[KeyedRequest.ShardCharacters..]}").Chunk(Chunk))
+        foreach (
+            string[] paths in names
+                .Distinct()
+                .Select(name => $"{_parent}/{name![..KeyedRequest.ShardCharacters]}/{name[KeyedRequest.ShardCharacters..]}")
+                .Chunk(Chunk)
+        )
         {
             CommitResult result = await RemoveAsync(paths, cancellation).ConfigureAwait(false);
             if (result.Error == ErrorCode.NoNode)
@@ -34,7 +39,9 @@ internal sealed class SettledRecords(RecipeServices services)
                 // Some had been removed before. If others go meanwhile, the sweeper meets the rest.
                 var reading = new ReadBatch();
                 Array.ForEach(paths, path => reading.GetData(path));
-                ReadBatchResult read = await services.Store.ReadAsync((client, token) => client.ReadAsync(reading, token), cancellation).ConfigureAwait(false);
+                ReadBatchResult read = await services
+                    .Store.ReadAsync((client, token) => client.ReadAsync(reading, token), cancellation)
+                    .ConfigureAwait(false);
                 string[] left = [.. paths.Where((_, i) => read.Data(i) is not null)];
                 if (left.Length > 0)
                 {

@@ -12,8 +12,18 @@ internal sealed class CuratorLocks : INativeClient
 
     private static readonly string[] s_jars =
     [
-        "curator-recipes.jar", "curator-framework.jar", "curator-client.jar", "guava.jar", "zookeeper.jar", "zookeeper-jute.jar", "slf4j-api.jar", "slf4j-nop.jar",
-        "netty-handler.jar", "netty-transport.jar", "netty-common.jar", "netty-buffer.jar",
+        "curator-recipes.jar",
+        "curator-framework.jar",
+        "curator-client.jar",
+        "guava.jar",
+        "zookeeper.jar",
+        "zookeeper-jute.jar",
+        "slf4j-api.jar",
+        "slf4j-nop.jar",
+        "netty-handler.jar",
+        "netty-transport.jar",
+        "netty-common.jar",
+        "netty-buffer.jar",
     ];
 
     private readonly ConcurrentDictionary<int, TaskCompletionSource<string>> _asked = new();
@@ -26,12 +36,23 @@ internal sealed class CuratorLocks : INativeClient
     {
         _isMutex = isMutex;
         string classPath = string.Join(':', s_jars.Select(jar => Path.Combine(Directory, jar)));
-        _process = Process.Start(new ProcessStartInfo(
-            "java", ["-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", classPath, Path.Combine(AppContext.BaseDirectory, "java", "CuratorLocks.java"), zooKeeper])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        })!;
+        _process = Process.Start(
+            new ProcessStartInfo(
+                "java",
+                [
+                    "-Xmx128m",
+                    "-XX:TieredStopAtLevel=1",
+                    "-cp",
+                    classPath,
+                    Path.Combine(AppContext.BaseDirectory, "java", "CuratorLocks.java"),
+                    zooKeeper,
+                ]
+            )
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
         _reading = ReadAsync();
     }
 
@@ -89,8 +110,11 @@ internal sealed class CuratorLocks : INativeClient
 
         foreach (TaskCompletionSource<string> waiting in _asked.Values)
         {
-            waiting.TrySetException(new InvalidOperationException(
-                "The JVM has ended; are Debian's packages libcurator-recipes-java and default-jdk-headless installed?"));
+            waiting.TrySetException(
+                new InvalidOperationException(
+                    "The JVM has ended; are Debian's packages libcurator-recipes-java and default-jdk-headless installed?"
+                )
+            );
         }
     }
 }

@@ -14,9 +14,11 @@ internal sealed class KazooLocks(string zooKeeper, bool isPlain) : INativeClient
     public async Task<bool> AcquireAsync(int contender, string path, bool shared)
     {
         Kazoo kazoo = _contenders.GetOrAdd(contender, _ => new Kazoo(ConnectString.Parse(zooKeeper)));
-        string made = isPlain ? $"(lock := zk.Lock('{path}', 'kazoo-{contender}'),)" : shared
-            ? $"(lock := zk.ReadLock('{path}', 'kazoo-{contender}', extra_lock_patterns=['-__WRIT__']), "
-                + "setattr(lock, '_contenders_re', __import__('re').compile('(?:__lock__|-__WRIT__|%s)(-?[0-9]{10})$' % lock.prefix)))"
+        string made =
+            isPlain ? $"(lock := zk.Lock('{path}', 'kazoo-{contender}'),)"
+            : shared
+                ? $"(lock := zk.ReadLock('{path}', 'kazoo-{contender}', extra_lock_patterns=['-__WRIT__']), "
+                    + "setattr(lock, '_contenders_re', __import__('re').compile('(?:__lock__|-__WRIT__|%s)(-?[0-9]{10})$' % lock.prefix)))"
             : $"(lock := zk.WriteLock('{path}', 'kazoo-{contender}', extra_lock_patterns=['-__WRIT__', '-__READ__']),)";
         await kazoo.EvaluateAsync($"len({made})");
         return (await kazoo.EvaluateAsync("lock.acquire(timeout=25)")).GetBoolean();

@@ -32,7 +32,8 @@ public sealed class NativeClients : IAsyncLifetime
             2,
             "--LockService:SessionTimeoutMs=4000",
             "--LockService:StoreDeadlineMs=20000",
-            $"--LockService:Bridges={Mutex}-*=InterProcessMutex:/app/locks,{Lock}-*=kazoo:/app/locks,*=InterProcessReadWriteLock:/app/locks");
+            $"--LockService:Bridges={Mutex}-*=InterProcessMutex:/app/locks,{Lock}-*=kazoo:/app/locks,*=InterProcessReadWriteLock:/app/locks"
+        );
         foreach (string library in (string[])[Curator, Mutex, Kazoo, Lock])
         {
             _clients[library] = StartNew(library);
@@ -50,7 +51,8 @@ public sealed class NativeClients : IAsyncLifetime
     }
 
     /// <summary>A client to be killed.</summary>
-    internal INativeClient StartNew(string library) => library is Curator or Mutex
-        ? new CuratorLocks(Cluster.ZooKeeper.ConnectString, isMutex: library == Mutex)
-        : new KazooLocks(Cluster.ZooKeeper.ConnectString, isPlain: library == Lock);
+    internal INativeClient StartNew(string library) =>
+        library is Curator or Mutex
+            ? new CuratorLocks(Cluster.ZooKeeper.ConnectString, isMutex: library == Mutex)
+            : new KazooLocks(Cluster.ZooKeeper.ConnectString, isPlain: library == Lock);
 }

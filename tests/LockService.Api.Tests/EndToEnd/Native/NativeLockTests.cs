@@ -17,28 +17,36 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
     {
         string name = $"{library}-contended";
         var witness = new ExclusionWitness();
-        Task http = Task.WhenAll(Enumerable.Range(0, 4).Select(async client =>
-        {
-            for (int i = 0; i < 15; i++)
-            {
-                Answer grant = await AcquireAsync(client, name);
-                witness.Enter(grant.Number("fencingToken"));
-                await Task.Yield();
-                witness.Leave();
-                await ReleaseAsync(client + 1, name, grant);
-            }
-        }));
-        Task native = Task.WhenAll(Enumerable.Range(0, 3).Select(async contender =>
-        {
-            for (int i = 0; i < 10; i++)
-            {
-                Assert.True(await clients[library].AcquireAsync(contender, PathOf(name), shared: false));
-                witness.EnterWithoutToken();
-                await Task.Yield();
-                witness.Leave();
-                await clients[library].ReleaseAsync(contender);
-            }
-        }));
+        Task http = Task.WhenAll(
+            Enumerable
+                .Range(0, 4)
+                .Select(async client =>
+                {
+                    for (int i = 0; i < 15; i++)
+                    {
+                        Answer grant = await AcquireAsync(client, name);
+                        witness.Enter(grant.Number("fencingToken"));
+                        await Task.Yield();
+                        witness.Leave();
+                        await ReleaseAsync(client + 1, name, grant);
+                    }
+                })
+        );
+        Task native = Task.WhenAll(
+            Enumerable
+                .Range(0, 3)
+                .Select(async contender =>
+                {
+                    for (int i = 0; i < 10; i++)
+                    {
+                        Assert.True(await clients[library].AcquireAsync(contender, PathOf(name), shared: false));
+                        witness.EnterWithoutToken();
+                        await Task.Yield();
+                        witness.Leave();
+                        await clients[library].ReleaseAsync(contender);
+                    }
+                })
+        );
 
         await Task.WhenAll(http, native);
 
@@ -150,7 +158,17 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
 
     private async Task<Answer> AcquireAsync(int instance, string name, string mode = "exclusive", int ttlMs = 60_000)
     {
-        Answer grant = await clients.Cluster[instance].PostAsync($"/v1/locks/{name}/acquire", new { ttlMs, waitMs = 60_000, mode });
+        Answer grant = await clients
+            .Cluster[instance]
+            .PostAsync(
+                $"/v1/locks/{name}/acquire",
+                new
+                {
+                    ttlMs,
+                    waitMs = 60_000,
+                    mode,
+                }
+            );
         Assert.True(grant.Status == HttpStatusCode.OK, grant.ToString());
         return grant;
     }
@@ -161,7 +179,8 @@ public sealed class NativeLockTests(NativeClients clients) : IClassFixture<Nativ
         Assert.True(released.Status == HttpStatusCode.NoContent, released.ToString());
     }
 
-    private Task<Answer> QueueIsAsync(string name, int length) => StateIsAsync(name, $"{length} wait for '{name}'", state => state.Number("queueLength") == length);
+    private Task<Answer> QueueIsAsync(string name, int length) =>
+        StateIsAsync(name, $"{length} wait for '{name}'", state => state.Number("queueLength") == length);
 
     private Task<Answer> HoldersAreAsync(string name, int count) =>
         StateIsAsync(name, $"{count} hold '{name}'", state => state.Json["holders"]!.AsArray().Count == count);

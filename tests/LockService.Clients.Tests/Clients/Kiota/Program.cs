@@ -25,9 +25,15 @@ LockReply released = (await service.V1.Locks[name].GetAsync())!;
 Console.WriteLine($"released: {released.Holders!.Count} holders");
 
 await service.V1.RateLimits[name].Take.PostAsync(new TakeRateLimitRequest { Limit = 1, WindowMs = 3_600_000 });
+
 // Kiota's clients wait for Retry-After and ask again, unless they are told not to.
-await TellRefusalAsync(() => service.V1.RateLimits[name].Take.PostAsync(
-    new TakeRateLimitRequest { Limit = 1, WindowMs = 3_600_000 }, request => request.Options.Add(new RetryHandlerOption { MaxRetry = 0 })));
+await TellRefusalAsync(() =>
+    service
+        .V1.RateLimits[name]
+        .Take.PostAsync(new TakeRateLimitRequest { Limit = 1, WindowMs = 3_600_000 }, request =>
+            request.Options.Add(new RetryHandlerOption { MaxRetry = 0 })
+        )
+);
 
 await service.V1.Counters[name].Increment.PostAsync(new IncrementRequest { By = 5 });
 CounterReply counter = (await service.V1.Counters[name].GetAsync())!;
