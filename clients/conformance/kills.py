@@ -1,9 +1,9 @@
-"""Has clients share locks and a queue while one of three instances is killed every 5 s.
+"""Runs clients that share locks and a queue while one of three instances is killed every 5 s.
 
     python3 kills.py --service LockService.Api.dll [--minutes 10] DRIVER... [-- DRIVER...]
 
-DRIVER is the command of a client's driver; README.md tells what that is. Each runs twice. It fails if two of them counted on a lock at once, if a token did not rise, or if a
-message is lost.
+DRIVER is the command that starts a client's driver (see README.md). Each driver runs twice. The run fails if two
+clients held a lock at the same time, if a fencing token did not increase, or if a message was lost.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ QUEUE = "kills"
 
 
 class Instance:
-    """A process of the service, on a port of its own."""
+    """A service process on its own port."""
 
     def __init__(self, assembly: str, *settings: str) -> None:
         self.url = f"http://127.0.0.1:{free_port()}"
@@ -53,7 +53,7 @@ class Instance:
 
 
 class Client(threading.Thread):
-    """One driver that takes locks, and sends and works on messages, until it is told to stop."""
+    """A driver that acquires locks, and enqueues and consumes messages, until it is stopped."""
 
     def __init__(self, number: int, command: list[str], urls: list[str], stop: threading.Event) -> None:
         super().__init__()
@@ -70,7 +70,7 @@ class Client(threading.Thread):
         try:
             while not self._stopped.is_set():
                 self._hold(f"kills-{random.randrange(LOCKS)}")
-                self._pass_on(f"{self._number}-{len(self.sent)}")
+                self._enqueue_and_consume(f"{self._number}-{len(self.sent)}")
             self._driver.do({"do": "close"})
         except Failure as failure:
             self.failure = failure
@@ -95,13 +95,13 @@ class Client(threading.Thread):
             asked = time.monotonic()
             if not (self._do(do="lease", name=name) or {}).get("held"):
                 break
-            # It was still held when the answer was made, and so when it was asked for.
+            # The lease was held when the driver replied, so it was also held when the step was sent.
             until = asked
         self.holds.append((name, since, until, lease["fencingToken"]))
         self._do(do="release", name=name)
 
-    def _pass_on(self, body: str) -> None:
-        """Whoever works on one message has sent one. So there is always one for each."""
+    def _enqueue_and_consume(self, body: str) -> None:
+        """Each client enqueues a message before it consumes one, so no consumer waits forever."""
         if self._do(do="enqueue", name=QUEUE, body=body) is not None:
             self.sent.append(body)
             done = self._do(do="work", name=QUEUE, count=1, leaseMs=3000)
@@ -121,8 +121,8 @@ def ask(url: str, path: str, body: dict[str, Any]) -> dict[str, Any]:
         return found
 
 
-def rest(url: str) -> set[str]:
-    """What is left in the queue, leased messages included: those come back within 3 s."""
+def drain(url: str) -> set[str]:
+    """Drains the queue. Leased messages are included, because their leases expire within 3 s."""
     found: set[str] = set()
     while True:
         messages = ask(url, f"/v1/queues/{QUEUE}/dequeue", {"max": 100, "waitMs": 6000, "leaseMs": 60000})["messages"]
@@ -131,20 +131,20 @@ def rest(url: str) -> set[str]:
         found.update(message["body"] for message in messages)
 
 
-def mistakes_in(holds: list[tuple[str, float, float, int]]) -> list[str]:
-    mistakes = []
+def find_violations(holds: list[tuple[str, float, float, int]]) -> list[str]:
+    violations = []
     for name in {hold[0] for hold in holds}:
         ordered = sorted(hold for hold in holds if hold[0] == name)
         for before, after in zip(ordered, ordered[1:]):
             if after[1] < before[2]:
-                mistakes.append(f"Two had {name} for {before[2] - after[1]:.3f} s, with the tokens {before[3]} and {after[3]}.")
+                violations.append(f"Two clients held {name} for {before[2] - after[1]:.3f} s, with the tokens {before[3]} and {after[3]}.")
             if after[3] <= before[3]:
-                mistakes.append(f"The token of {name} did not rise: {after[3]} came after {before[3]}.")
-    return mistakes
+                violations.append(f"The token of {name} did not increase: {after[3]} came after {before[3]}.")
+    return violations
 
 
 def main() -> int:
-    options = argparse.ArgumentParser(description="Clients at instances that are killed.")
+    options = argparse.ArgumentParser(description="Checks clients while service instances are killed.")
     options.add_argument("--service", required=True, metavar="ASSEMBLY", help="LockService.Api.dll")
     options.add_argument("--minutes", type=float, default=10)
     options.add_argument("driver", nargs=argparse.REMAINDER, help="the commands of drivers, with -- between them")
@@ -178,7 +178,7 @@ def main() -> int:
             stop.set()
             for client in clients:
                 client.join()
-            left = rest(store.url)
+            left = drain(store.url)
         finally:
             for one in instances:
                 one.kill()
@@ -186,13 +186,13 @@ def main() -> int:
     holds = [hold for client in clients for hold in client.holds]
     sent = {body for client in clients for body in client.sent}
     handled = [body for client in clients for body in client.handled]
-    mistakes = mistakes_in(holds) + [f"Lost: {body}" for body in sorted(sent - set(handled) - left)]
-    mistakes += [str(client.failure) for client in clients if client.failure]
+    violations = find_violations(holds) + [f"Lost: {body}" for body in sorted(sent - set(handled) - left)]
+    violations += [str(client.failure) for client in clients if client.failure]
     for client in clients:
         print(f"{client.name}: {len(client.holds)} locks, {len(client.handled)} messages, {dict(client.errors)}")
     print(f"{kills} kills, {len(holds)} locks held, {len(sent)} messages, {len(handled) - len(set(handled))} of them delivered again")
-    print("\n".join(mistakes) or "No mistake was found.")
-    return 1 if mistakes or not holds or not handled else 0
+    print("\n".join(violations) or "No violations were found.")
+    return 1 if violations or not holds or not handled else 0
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""A small model of the service: one caller's view of what each request does."""
+"""A small model of the service: enough of its behaviour for one client's requests."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from typing import Any
 from urllib.parse import parse_qs, unquote, urlsplit
 
 TIME = "2026-01-31T09:15:00.000Z"
-"""For people to read. No client may count by it."""
+"""A fixed timestamp. Clients must not use the service's wall clock to track leases."""
 PAGE = 2
-"""Lists have short pages, so that clients have to ask for more."""
+"""Pages are short, so that clients must follow the pagination."""
 
 
 @dataclass
 class Request:
     method: str
     target: str
-    """As it was sent."""
+    """The path and query, still percent-encoded."""
     headers: dict[str, str]
-    """By names in lower case."""
+    """Header names are in lower case."""
     body: bytes = b""
     instance: int = 0
     at: float = field(default_factory=time.monotonic)
@@ -46,38 +46,38 @@ class Request:
 
 
 @dataclass
-class Answer:
+class Response:
     status: int
     headers: dict[str, str]
     body: bytes = b""
     events: list[dict[str, Any]] | None = None
-    """An answer that has no end, instead of the body."""
+    """Server-sent events to stream instead of the body."""
 
 
-def reply(**members: Any) -> Answer:
-    return Answer(200, {"Content-Type": "application/json"}, json.dumps(members).encode())
+def reply(**fields: Any) -> Response:
+    return Response(200, {"Content-Type": "application/json"}, json.dumps(fields).encode())
 
 
-def problem(status: int, code: str, retry_after_ms: int | None = None, **members: Any) -> Answer:
-    told = {"type": "about:blank", "title": code, "status": status, "detail": code, "code": code, "traceId": "0"}
+def problem(status: int, code: str, retry_after_ms: int | None = None, **fields: Any) -> Response:
+    values = {"type": "about:blank", "title": code, "status": status, "detail": code, "code": code, "traceId": "0"}
     headers = {"Content-Type": "application/problem+json"}
     if retry_after_ms is not None:
         headers["Retry-After"] = str(math.ceil(retry_after_ms / 1000))
-        told["retryAfterMs"] = retry_after_ms
-    return Answer(status, headers, json.dumps({**told, **members}).encode())
+        values["retryAfterMs"] = retry_after_ms
+    return Response(status, headers, json.dumps({**values, **fields}).encode())
 
 
 class Model:
     def __init__(self) -> None:
         self._changed = threading.Condition()
         self._numbers = itertools.count(1)
-        self._known: dict[str, Answer] = {}
-        """What was answered, by idempotency key."""
+        self._known: dict[str, Response] = {}
+        """The stored responses, by idempotency key."""
         self._latest: dict[str, Request] = {}
         self._held: dict[tuple[str, str], tuple[str, float]] = {}
-        """Lease and its end, of each exclusive thing."""
+        """The lease id and expiry of each held resource."""
         self._leases: dict[str, int] = {}
-        """How long renewals make them last."""
+        """The TTL of each lease, in milliseconds."""
         self._counters: dict[str, int] = {}
         self._config: dict[str, tuple[int, bytes]] = {}
         self._fences: dict[str, int] = {}
@@ -85,7 +85,7 @@ class Model:
         self._ready: dict[str, list[dict[str, Any]]] = {}
         self._delivered: dict[str, dict[str, Any]] = {}
 
-    def answer(self, request: Request) -> Answer:
+    def answer(self, request: Request) -> Response:
         _, kind, *name = request.parts
         if len(name) == 2:
             verb = name.pop()
@@ -102,20 +102,20 @@ class Model:
             if (before.target, before.body) != (request.target, request.body):
                 return problem(422, "idempotency-mismatch")
             if key in self._known:
-                return self._again(self._known[key])
+                return self._replay(self._known[key])
             if key:
                 self._latest[key] = request
                 self._changed.notify_all()
-            answer: Answer = work(request, *name)
+            answer: Response = work(request, *name)
             if key and answer.status < 400:
                 self._known[key] = answer
             self._changed.notify_all()
             return answer
 
     def _wait(self, request: Request, seconds: float) -> bool:
-        """Waits for a change. False if the time is over, or the request was repeated."""
-        told = re.match(r"wait=(\d+)", request.headers.get("prefer", ""))
-        allowed = int(told[1]) if told else request.json().get("waitMs", 0) / 1000
+        """Waits for a change. Returns False on timeout, or if a retry has superseded the request."""
+        values = re.match(r"wait=(\d+)", request.headers.get("prefer", ""))
+        allowed = int(values[1]) if values else request.json().get("waitMs", 0) / 1000
         left = request.at + allowed - time.monotonic()
         is_latest = self._latest.get(request.headers.get("idempotency-key", ""), request) is request
         if left <= 0 or not is_latest:
@@ -123,20 +123,20 @@ class Model:
         self._changed.wait(min(left, seconds))
         return True
 
-    def _acquire(self, request: Request, name: str, refusal: str | None) -> Answer:
-        asked, place = request.json(), (request.parts[1], name)
-        ttl = asked.get("ttlMs", 30000)
-        while refusal and (left := self._held.get(place, ("", 0.0))[1] - time.monotonic()) > 0:
+    def _acquire(self, request: Request, name: str, error_code: str | None) -> Response:
+        body, resource = request.json(), (request.parts[1], name)
+        ttl = body.get("ttlMs", 30000)
+        while error_code and (left := self._held.get(resource, ("", 0.0))[1] - time.monotonic()) > 0:
             if not self._wait(request, left):
-                return problem(409, refusal, 1000, holders=[], queueLength=0)
+                return problem(409, error_code, 1000, holders=[], queueLength=0)
         token = next(self._numbers)
         lease = f"lease-{token}"
-        self._held[place] = (lease, time.monotonic() + ttl / 1000)
+        self._held[resource] = (lease, time.monotonic() + ttl / 1000)
         self._leases[lease] = ttl
-        waited = round((time.monotonic() - request.at) * 1000) if asked.get("waitMs") else 0
-        members = {"mode": "exclusive", "owner": "o", "permits": 1, "candidate": "c", "term": token, "value": None}
+        waited = round((time.monotonic() - request.at) * 1000) if body.get("waitMs") else 0
+        fields = {"mode": "exclusive", "owner": "o", "permits": 1, "candidate": "c", "term": token, "value": None}
         return reply(
-            **members,
+            **fields,
             name=name,
             leaseId=lease,
             fencingToken=token,
@@ -146,134 +146,134 @@ class Model:
             expiresAt=TIME,
         )
 
-    def _locks_acquire(self, request: Request, name: str) -> Answer:
+    def _locks_acquire(self, request: Request, name: str) -> Response:
         return self._acquire(request, name, "lock-held")
 
-    def _elections_campaign(self, request: Request, name: str) -> Answer:
+    def _elections_campaign(self, request: Request, name: str) -> Response:
         return self._acquire(request, name, "not-elected")
 
-    def _semaphores_acquire(self, request: Request, name: str) -> Answer:
+    def _semaphores_acquire(self, request: Request, name: str) -> Response:
         return self._acquire(request, name, None)
 
-    def _semaphores_put(self, request: Request, name: str) -> Answer:
+    def _semaphores_put(self, request: Request, name: str) -> Response:
         return reply(name=name, **request.json())
 
-    def _again(self, answer: Answer) -> Answer:
-        """The answer to a repeated request. A lease begins anew with it, unless it is over."""
+    def _replay(self, answer: Response) -> Response:
+        """Replays a stored response. This renews the lease in it, or fails if the lease has expired."""
         given = json.loads(answer.body or "null")
         is_lost = isinstance(given, dict) and "fencingToken" in given and not self._renew([given["leaseId"]])
         return problem(410, "lease-lost") if is_lost else answer
 
     def _renew(self, ids: list[str]) -> list[str]:
-        for place, (lease, end) in list(self._held.items()):
+        for resource, (lease, end) in list(self._held.items()):
             if end < time.monotonic():
                 self._leases.pop(lease, None)
             elif lease in ids:
-                self._held[place] = (lease, time.monotonic() + self._leases[lease] / 1000)
+                self._held[resource] = (lease, time.monotonic() + self._leases[lease] / 1000)
         return [one for one in ids if one in self._leases]
 
-    def _leases_renew(self, request: Request) -> Answer:
+    def _leases_renew(self, request: Request) -> Response:
         ids = request.json()["leaseIds"]
-        lasting = self._renew(ids)
-        renewed = [{"leaseId": one, "ttlMs": self._leases[one], "expiresAt": TIME} for one in lasting]
-        return reply(renewed=renewed, lost=[one for one in ids if one not in lasting])
+        alive = self._renew(ids)
+        renewed = [{"leaseId": one, "ttlMs": self._leases[one], "expiresAt": TIME} for one in alive]
+        return reply(renewed=renewed, lost=[one for one in ids if one not in alive])
 
-    def _leases_release(self, request: Request) -> Answer:
+    def _leases_release(self, request: Request) -> Response:
         ids = request.json().get("leaseIds") or [request.json()["leaseId"]]
         released = [one for one in ids if self._leases.pop(one, None)]
-        self._held = {place: held for place, held in self._held.items() if held[0] not in ids}
+        self._held = {resource: held for resource, held in self._held.items() if held[0] not in ids}
         return reply(released=len(released), lost=[one for one in ids if one not in released])
 
-    def _locks_release(self, request: Request, name: str) -> Answer:
+    def _locks_release(self, request: Request, name: str) -> Response:
         self._leases_release(request)
-        return Answer(204, {})
+        return Response(204, {})
 
     _semaphores_release = _elections_resign = _locks_release
 
-    def _locks_list(self, request: Request) -> Answer:
-        asked = request.query
+    def _locks_list(self, request: Request) -> Response:
+        query = request.query
         names = sorted(
             name for (kind, name), (_, end) in self._held.items() if kind == "locks" and end > time.monotonic()
         )
-        rest = [name for name in names if name.startswith(asked.get("prefix", "")) and name > asked.get("after", "")]
+        rest = [name for name in names if name.startswith(query.get("prefix", "")) and name > query.get("after", "")]
         held: dict[str, Any] = {"held": True, "mode": "exclusive", "holders": [], "queueLength": 0}
         page = [{"name": name, **held} for name in rest[:PAGE]]
         return reply(items=page, next=rest[PAGE - 1] if len(rest) > PAGE else None)
 
-    def _counters_increment(self, request: Request, name: str) -> Answer:
+    def _counters_increment(self, request: Request, name: str) -> Response:
         previous = self._counters.get(name, 0)
         self._counters[name] = previous + request.json().get("by", 1)
         return reply(name=name, value=self._counters[name], previous=previous)
 
-    def _counters_get(self, request: Request, name: str) -> Answer:
+    def _counters_get(self, request: Request, name: str) -> Response:
         if name not in self._counters:
             return problem(404, "not-found")
         return reply(name=name, value=self._counters[name], version=1, modifiedAt=TIME)
 
-    def _config_put(self, request: Request, key: str) -> Answer:
+    def _config_put(self, request: Request, key: str) -> Response:
         version, _ = self._config.get(key, (0, b""))
         if request.headers.get("if-match", f'"{version}"') != f'"{version}"':
             return problem(412, "precondition-failed")
         self._config[key] = (version + 1, request.body)
-        told = {"contentType": "application/json", "size": len(request.body), "modifiedBy": "o", "modifiedAt": TIME}
-        return reply(key=key, version=version + 1, **told)
+        values = {"contentType": "application/json", "size": len(request.body), "modifiedBy": "o", "modifiedAt": TIME}
+        return reply(key=key, version=version + 1, **values)
 
-    def _config_get(self, request: Request, key: str) -> Answer:
+    def _config_get(self, request: Request, key: str) -> Response:
         if key not in self._config:
             return problem(404, "not-found")
         version, value = self._config[key]
-        return Answer(200, {"Content-Type": "application/json", "ETag": f'"{version}"'}, value)
+        return Response(200, {"Content-Type": "application/json", "ETag": f'"{version}"'}, value)
 
-    def _rate_limits_take(self, request: Request, name: str) -> Answer:
+    def _rate_limits_take(self, request: Request, name: str) -> Response:
         self._taken[name] = taken = self._taken.get(name, 0) + 1
         remaining = request.json()["limit"] - taken
         if remaining < 0:
             return problem(429, "rate-limited", 1500, name=name, allowed=False, remaining=0, resetMs=1500)
         return reply(name=name, allowed=True, remaining=remaining, retryAfterMs=0, resetMs=1000)
 
-    def _fences_pass(self, request: Request, name: str) -> Answer:
+    def _fences_pass(self, request: Request, name: str) -> Response:
         highest, token = self._fences.get(name, 0), request.json()["fencingToken"]
         if token < highest:
             return problem(409, "stale-token", highest=highest)
         self._fences[name] = token
         return reply(resource=name, highest=token)
 
-    def _queues_enqueue(self, request: Request, name: str) -> Answer:
-        asked = request.json()
+    def _queues_enqueue(self, request: Request, name: str) -> Response:
+        body = request.json()
         ids = []
-        for message in asked.get("messages") or [asked]:
+        for message in body.get("messages") or [body]:
             ids.append(f"message-{next(self._numbers)}")
-            told = {"messageId": ids[-1], "body": message["body"], "priority": 0, "enqueuedAt": TIME}
-            self._ready.setdefault(name, []).append({**told, "deliveryCount": 0, "readyAt": 0})
-        return reply(messageIds=ids) if "messages" in asked else reply(messageId=ids[0])
+            values = {"messageId": ids[-1], "body": message["body"], "priority": 0, "enqueuedAt": TIME}
+            self._ready.setdefault(name, []).append({**values, "deliveryCount": 0, "readyAt": 0})
+        return reply(messageIds=ids) if "messages" in body else reply(messageId=ids[0])
 
-    def _queues_dequeue(self, request: Request, name: str) -> Answer:
-        asked, messages = request.json(), self._ready.setdefault(name, [])
+    def _queues_dequeue(self, request: Request, name: str) -> Response:
+        body, messages = request.json(), self._ready.setdefault(name, [])
         while not (ready := [one for one in messages if one["readyAt"] <= time.monotonic()]):
             if not self._wait(request, 0.05 if messages else 60):
                 return reply(messages=[])
-        taken = ready[: asked.get("max", 1)]
+        taken = ready[: body.get("max", 1)]
         for message in taken:
             messages.remove(message)
             message["leaseId"] = f"lease-{next(self._numbers)}"
             message["deliveryCount"] += 1
             self._delivered[message["leaseId"]] = message
-        return reply(messages=[{**one, "leaseMs": asked.get("leaseMs", 30000)} for one in taken])
+        return reply(messages=[{**one, "leaseMs": body.get("leaseMs", 30000)} for one in taken])
 
-    def _queues_extend(self, request: Request, name: str) -> Answer:
+    def _queues_extend(self, request: Request, name: str) -> Response:
         lost = [one for one in request.json()["leaseIds"] if one not in self._delivered]
         return reply(extended=len(request.json()["leaseIds"]) - len(lost), lost=lost)
 
-    def _queues_ack(self, request: Request, name: str) -> Answer:
+    def _queues_ack(self, request: Request, name: str) -> Response:
         acked = [one for one in request.json()["leaseIds"] if self._delivered.pop(one, None)]
         return reply(acked=len(acked), lost=[one for one in request.json()["leaseIds"] if one not in acked])
 
-    def _queues_nack(self, request: Request, name: str) -> Answer:
-        asked, lost = request.json(), []
-        for lease in asked["leaseIds"]:
+    def _queues_nack(self, request: Request, name: str) -> Response:
+        body, lost = request.json(), []
+        for lease in body["leaseIds"]:
             if message := self._delivered.pop(lease, None):
-                message["readyAt"] = time.monotonic() + asked.get("delayMs", 0) / 1000
+                message["readyAt"] = time.monotonic() + body.get("delayMs", 0) / 1000
                 self._ready[name].append(message)
             else:
                 lost.append(lease)
-        return reply(nacked=len(asked["leaseIds"]) - len(lost), lost=lost)
+        return reply(nacked=len(body["leaseIds"]) - len(lost), lost=lost)

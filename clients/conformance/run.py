@@ -1,4 +1,4 @@
-"""Plays all situations with one client. README.md tells how."""
+"""Runs the conformance scenarios against one client. See README.md."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from pathlib import Path
 from typing import Any
 
 from model import Request
-from scripted import Service, concerns
+from scripted import Service, applies_to
 
-PATIENCE = 120.0
-"""Whatever happens at all has happened by then, on a slow machine too."""
+TIMEOUT = 120.0
+"""The seconds to wait for something that must happen, even on a slow machine."""
 
 NAMES = ("name", "key", "prefix")
-"""Members that name something in the service."""
+"""The step fields that contain resource names."""
 
 
 class Failure(Exception):
@@ -30,7 +30,7 @@ class Failure(Exception):
 
 
 class Driver:
-    """The process with the client."""
+    """The driver process, which wraps the client under test."""
 
     def __init__(self, command: list[str]) -> None:
         self._log = tempfile.TemporaryFile("w+")
@@ -40,7 +40,7 @@ class Driver:
 
     def do(self, step: dict[str, Any]) -> dict[str, Any]:
         assert self._process.stdin and self._process.stdout
-        timer = threading.Timer(PATIENCE, self._process.kill)
+        timer = threading.Timer(TIMEOUT, self._process.kill)
         timer.start()
         try:
             self._process.stdin.write(json.dumps(step) + "\n")
@@ -52,7 +52,7 @@ class Driver:
             timer.cancel()
         if not line:
             self._log.seek(0)
-            raise Failure(f"The driver ended, or did not answer: {step}\n{self._log.read()[-2000:]}")
+            raise Failure(f"The driver exited or did not respond: {str(step)[:500]}\n{self._log.read()[-2000:]}")
         answer: dict[str, Any] = json.loads(line)
         return answer
 
@@ -66,50 +66,51 @@ class Driver:
         self._process.wait()
 
 
-def play(situation: dict[str, Any], driver: Driver, real: str | None) -> None:
-    service = Service(situation.get("instances", 1), situation.get("script", []), real)
+def run_scenario(scenario: dict[str, Any], driver: Driver, real: str | None) -> None:
+    service = Service(scenario.get("instances", 1), scenario.get("script", []), real, scenario.get("basePath", ""))
     run = f"{uuid.uuid4().hex[:8]}-" if real else ""
     try:
-        expect({}, driver.do({"do": "open", "urls": service.urls, **situation.get("open", {})}), "open")
-        for step in situation["steps"]:
-            take(step, service, driver, run)
-        for expected in situation.get("sent", []):
-            compare(expected, [one for one in service.requests if concerns(expected, one)], run)
+        expect({}, driver.do({"do": "open", "urls": service.urls, **scenario.get("open", {})}), "open")
+        for step in scenario["steps"]:
+            run_step(step, service, driver, run)
+        for expected in scenario.get("sent", []):
+            compare(expected, [one for one in service.requests if applies_to(expected, one)], run)
         service.heal()
-        if situation["steps"][-1].get("do") != "close":
+        if scenario["steps"][-1].get("do") != "close":
             expect({}, driver.do({"do": "close"}), "close")
     finally:
         service.end()
 
 
-def take(step: dict[str, Any], service: Service, driver: Driver, run: str) -> None:
+def run_step(step: dict[str, Any], service: Service, driver: Driver, run: str) -> None:
     if "freezeMs" in step:
         driver.freeze(step["freezeMs"] / 1000)
     elif "stop" in step:
-        service.stop(step["stop"])
+        service.stop(step["stop"], step.get("forMs"))
     elif "cut" in step:
         service.cut(step["cut"])
     elif "until" in step:
         wanted = step["until"]
 
         def is_reached() -> bool:
-            return len([one for one in service.requests if concerns(wanted, one)]) >= int(wanted["count"])
+            return len([one for one in service.requests if applies_to(wanted, one)]) >= int(wanted["count"])
 
         with service.changed:
-            if not service.changed.wait_for(is_reached, PATIENCE):
-                raise Failure(f"There were never so many requests: {wanted}")
+            if not service.changed.wait_for(is_reached, TIMEOUT):
+                raise Failure(f"The expected requests did not arrive: {wanted}")
     elif "request" in step:
-        asked = step["request"]
-        kind, name, *verb = asked["path"].removeprefix("/v1/").split("/")
+        request = step["request"]
+        kind, name, *verb = request["path"].removeprefix("/v1/").split("/")
         path = "/".join(["/v1", kind, run + name, *verb])
-        answer = service.ask(asked["method"], path, asked.get("body"))
-        expect(step.get("answer", {}), json.loads(answer.body or "{}"), asked)
+        answer = service.ask(request["method"], path, request.get("body"))
+        expect(step.get("answer", {}), json.loads(answer.body or "{}"), request)
     else:
         named = {name: run + step[name] for name in NAMES if name in step and step["do"] != "open"}
         sent = {name: value for name, value in {**step, **named}.items() if name != "answer"}
-        # What the client tells is compared as if nobody else used the service.
-        told = json.loads(json.dumps(driver.do(sent), ensure_ascii=False).replace(run, ""))
-        expect(step.get("answer", {}), told, sent)
+        generated = {"value": "x" * step["valueLength"]} if "valueLength" in step else {}
+        # Remove the unique prefix that keeps this run's names apart on a shared service.
+        result = json.loads(json.dumps(driver.do({**sent, **generated}), ensure_ascii=False).replace(run, ""))
+        expect(step.get("answer", {}), result, sent)
 
 
 def expect(expected: Any, actual: Any, where: object) -> None:
@@ -118,7 +119,7 @@ def expect(expected: Any, actual: Any, where: object) -> None:
 
 
 def matches(expected: Any, actual: Any) -> bool:
-    """Whether all expected members are there. Others may be, too."""
+    """Whether all expected fields match. Additional fields are allowed."""
     if isinstance(expected, dict):
         if expected and expected.keys() <= {"from", "to"}:
             return bool(expected.get("from", actual) <= actual <= expected.get("to", actual))
@@ -131,7 +132,7 @@ def matches(expected: Any, actual: Any) -> bool:
 
 
 def compare(expected: dict[str, Any], requests: list[Request], run: str) -> None:
-    """Compares requests with what must have been sent."""
+    """Checks the recorded requests against an entry of ``sent``."""
     actual: dict[str, Any] = {
         "to": expected["to"],
         "count": len(requests),
@@ -145,33 +146,37 @@ def compare(expected: dict[str, Any], requests: list[Request], run: str) -> None
         actual["apartMs"] = min(apart, expected["apartMs"])
     expect({name: value for name, value in expected.items() if name in actual}, actual, "what was sent")
     for one in requests:
+        if "without" in expected:
+            expect(False, expected["without"] in one.headers, f"whether {expected['without']} was sent")
+        if "withoutField" in expected:
+            expect(False, expected["withoutField"] in one.json(), f"whether {expected['withoutField']} was sent")
         path = [part.removeprefix(run) for part in one.parts]
         each = {"path": path, "headers": one.headers, "body": one.json() if "body" in expected else None}
         expect({name: value for name, value in expected.items() if name in each}, each, "what was sent")
 
 
 def main() -> int:
-    options = argparse.ArgumentParser(description="Plays the situations of situations.json with a client.")
-    options.add_argument("--service", metavar="URL", help="a real service for what can be played by one")
-    options.add_argument("--only", metavar="TEXT", default="", help="only those whose names have the text")
-    options.add_argument("--lanes", type=int, default=8, help="how many are played at a time")
+    options = argparse.ArgumentParser(description="Runs the scenarios in scenarios.json against a client.")
+    options.add_argument("--service", metavar="URL", help="a real service for the scenarios marked \"service\"")
+    options.add_argument("--only", metavar="TEXT", default="", help="run only the scenarios whose names contain TEXT")
+    options.add_argument("--lanes", type=int, default=8, help="the number of scenarios that run concurrently")
     options.add_argument("driver", nargs=argparse.REMAINDER, help="the command that starts the client's driver")
     given = options.parse_args()
-    table = json.loads(Path(__file__).with_name("situations.json").read_text("utf-8"))
+    table = json.loads(Path(__file__).with_name("scenarios.json").read_text("utf-8"))
     chosen = [one for one in table if given.only in one["name"]]
     local = threading.local()
     drivers: list[Driver] = []
 
-    def run(situation: dict[str, Any]) -> bool:
+    def run(scenario: dict[str, Any]) -> bool:
         if getattr(local, "driver", None) is None:
             local.driver = Driver(given.driver)
             drivers.append(local.driver)
         try:
-            play(situation, local.driver, given.service if situation.get("service") else None)
+            run_scenario(scenario, local.driver, given.service if scenario.get("service") else None)
             return True
-        except Exception as failure:  # One mistake must not hide the others.
+        except Exception as failure:  # One failure must not hide the others.
             reason = str(failure) if isinstance(failure, Failure) else repr(failure)
-            print(f"FAILED: {situation['name']}\n  {reason}", flush=True)
+            print(f"FAILED: {scenario['name']}\n  {reason}", flush=True)
             local.driver.end()
             local.driver = None
             return False
@@ -182,7 +187,7 @@ def main() -> int:
     finally:
         for driver in drivers:
             driver.end()
-    print(f"{passed} of {len(chosen)} situations passed.")
+    print(f"{passed} of {len(chosen)} scenarios passed.")
     return 0 if chosen and passed == len(chosen) else 1
 
 

@@ -1,69 +1,103 @@
-"""Plays a service that fails as a script says. What is not in the script is answered by a model of the service, or by a
-real one.
-"""
+"""An HTTP server that injects scripted faults. Other requests go to a model of the service, or to a real one."""
 
 from __future__ import annotations
 
 import http.client
 import http.server
 import json
+import socket
 import threading
+import time
 from dataclasses import replace
 from typing import Any
 from urllib.parse import urlsplit
 
-from model import Answer, Model, Request, problem
+from model import Response, Model, Request, problem
+
+_SLICES = 64
+"""The number of evenly spaced pieces in which a slow body is transferred."""
 
 
 class Service:
     """One or more instances of a service."""
 
-    def __init__(self, instances: int, script: list[dict[str, Any]], real: str | None) -> None:
+    def __init__(self, instances: int, script: list[dict[str, Any]], real: str | None, base_path: str) -> None:
+        self.base_path = base_path.rstrip("/")
         self.requests: list[Request] = []
         self.changed = threading.Condition()
         self._script = [{"times": 1, **fault} for fault in script]
         self._healed = threading.Event()
         self._answer = _Proxy(real).answer if real else Model().answer
         self._instances = [_Instance(self, number) for number in range(instances)]
-        self.urls = [f"http://127.0.0.1:{instance.server_port}" for instance in self._instances]
+        self.urls = [f"http://127.0.0.1:{instance.server_port}{base_path}" for instance in self._instances]
+        self._reserved_ports: list[socket.socket] = []
+        self._restarts: list[threading.Timer] = []
 
-    def stop(self, number: int) -> None:
+    def stop(self, number: int, for_ms: int | None = None) -> None:
+        """Makes an instance refuse connections, permanently or for the given time."""
+        port = self._instances[number].server_port
         self._instances[number].end()
+        # Keep the port bound without listening, so that a concurrent scenario cannot be assigned the same port.
+        reserved = socket.socket()
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", port))
+        self._reserved_ports.append(reserved)
+
+        def restart() -> None:
+            reserved.close()
+            self._instances[number] = _Instance(self, number, port)
+
+        if for_ms is not None:
+            self._restarts.append(threading.Timer(for_ms / 1000, restart))
+            self._restarts[-1].start()
 
     def cut(self, number: int) -> None:
         self._instances[number].cut()
 
     def heal(self) -> None:
-        """Nothing goes wrong any more, and what was held back ends."""
+        """Removes the remaining faults and lets delayed responses continue."""
         with self.changed:
             self._script.clear()
         self._healed.set()
 
     def end(self) -> None:
         self.heal()
+        for restart in self._restarts:
+            restart.cancel()
+            restart.join()
         for instance in self._instances:
             instance.end()
+        for reserved in self._reserved_ports:
+            reserved.close()
 
-    def ask(self, method: str, path: str, body: Any) -> Answer:
-        """Somebody else's request, which no script knows of."""
+    def ask(self, method: str, path: str, body: Any) -> Response:
+        """Sends a request as another client, bypassing the script."""
         return self._answer(Request(method, path, {}, json.dumps(body).encode()))
 
-    def serve(self, request: Request) -> Answer | None:
-        """The answer to a request; None if the connection breaks instead."""
+    def take_fault(self, request: Request) -> dict[str, Any]:
+        """Returns the next entry of the script that matches the request, or an empty one."""
         with self.changed:
-            self.requests.append(request)
-            self.changed.notify_all()
-            faults = [one for one in self._script if one["times"] > 0 and concerns(one, request)]
+            faults = [one for one in self._script if one["times"] > 0 and applies_to(one, request)]
             fault: dict[str, Any] = faults[0] if faults else {}
             if faults:
                 fault["times"] -= 1
+            return fault
+
+    def serve(self, request: Request, fault: dict[str, Any]) -> Response | None:
+        """Returns the response to a request, or None if the connection must be closed instead."""
+        with self.changed:
+            self.requests.append(request)
+            self.changed.notify_all()
+        if fault.get("stop"):
+            self.stop(request.instance)
+            return None
         if fault.get("cut"):
             return None
         if fault.get("silent"):
             self._healed.wait()
             return None
-        if request.path.endswith("/leases/broken"):
-            return Answer(200, {"Content-Type": "text/event-stream"}, events=fault.get("events", []))
+        if request.path.endswith("/leases/revoked"):
+            return Response(200, {"Content-Type": "text/event-stream"}, events=fault.get("events", []))
         answer = _scripted(fault) if "status" in fault else self._answer(request)
         if "change" in fault:
             answer = replace(answer, body=json.dumps({**json.loads(answer.body), **fault["change"]}).encode())
@@ -74,14 +108,14 @@ class Service:
         self._healed.wait()
 
 
-def concerns(entry: dict[str, Any], request: Request) -> bool:
-    """Whether an entry of the table is about a request."""
+def applies_to(entry: dict[str, Any], request: Request) -> bool:
+    """Whether an entry of ``script`` or ``sent`` matches the request."""
     return entry.get("instance", request.instance) == request.instance and request.path.endswith(entry["to"])
 
 
-def _scripted(fault: dict[str, Any]) -> Answer:
+def _scripted(fault: dict[str, Any]) -> Response:
     if "text" in fault:
-        answer = Answer(fault["status"], {"Content-Type": "text/html"}, fault["text"].encode())
+        answer = Response(fault["status"], {"Content-Type": "text/html"}, fault["text"].encode())
     else:
         answer = problem(fault["status"], fault["code"], fault.get("retryAfterMs"), **fault.get("problem", {}))
     answer.headers.update(fault.get("headers", {}))
@@ -89,12 +123,12 @@ def _scripted(fault: dict[str, Any]) -> Answer:
 
 
 class _Proxy:
-    """Passes requests on to a real service."""
+    """Forwards requests to a real service."""
 
     def __init__(self, url: str) -> None:
         self._host = urlsplit(url).netloc
 
-    def answer(self, request: Request) -> Answer:
+    def answer(self, request: Request) -> Response:
         connection = http.client.HTTPConnection(self._host, timeout=300)
         try:
             kept = {name: value for name, value in request.headers.items() if name not in ("host", "connection")}
@@ -102,7 +136,7 @@ class _Proxy:
                 kept.setdefault("content-type", "application/json")
             connection.request(request.method, request.target, request.body or None, kept)
             response = connection.getresponse()
-            return Answer(response.status, dict(response.getheaders()), response.read())
+            return Response(response.status, dict(response.getheaders()), response.read())
         finally:
             connection.close()
 
@@ -112,8 +146,10 @@ class _Instance(http.server.ThreadingHTTPServer):
     block_on_close = False
     request_queue_size = 100
 
-    def __init__(self, service: Service, number: int) -> None:
-        super().__init__(("127.0.0.1", 0), _Connection)
+    def __init__(self, service: Service, number: int, port: int = 0) -> None:
+        super().__init__(("127.0.0.1", port), _Connection)
+        # A large receive buffer would hide the progress of a slow upload from the client.
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 * 1024)
         self.service = service
         self.number = number
         self.connections: set[_Connection] = set()
@@ -132,7 +168,7 @@ class _Instance(http.server.ThreadingHTTPServer):
             connection.cut()
 
     def handle_error(self, request: Any, client_address: Any) -> None:
-        """Clients may leave at any time."""
+        """Clients may disconnect at any time, so errors are not printed."""
 
 
 class _Connection(http.server.BaseHTTPRequestHandler):
@@ -160,9 +196,14 @@ class _Connection(http.server.BaseHTTPRequestHandler):
         pass
 
     def serve(self) -> None:
-        body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
+        service = self.server.service
         headers = {name.lower(): value for name, value in self.headers.items()}
-        answer = self.server.service.serve(Request(self.command, self.path, headers, body, self.server.number))
+        request = Request(self.command, self.path.removeprefix(service.base_path), headers, b"", self.server.number)
+        fault = service.take_fault(request)
+        request.body = self._read_body(fault.get("uploadMs", 0) / 1000)
+        answer: Response | None = problem(404, "wrong-base-path")
+        if self.path.startswith(f"{service.base_path}/v1/"):
+            answer = service.serve(request, fault)
         if answer is None:
             self.cut()
             return
@@ -174,7 +215,7 @@ class _Connection(http.server.BaseHTTPRequestHandler):
             if answer.status not in (204, 304):
                 self.send_header("Content-Length", str(len(answer.body)))
             self.end_headers()
-            self.wfile.write(answer.body)
+            self._write_body(answer.body, fault.get("downloadMs", 0) / 1000)
         else:
             self.send_header("Transfer-Encoding", "chunked")
             self.end_headers()
@@ -184,5 +225,28 @@ class _Connection(http.server.BaseHTTPRequestHandler):
             self.wfile.flush()
             self.server.service.wait_for_end()
             self.cut()
+
+    def _read_body(self, seconds: float) -> bytes:
+        """Reads the request body at a steady rate, over the given time."""
+        if self.headers.get("Transfer-Encoding") == "chunked":
+            raise ValueError("The scripted service needs a Content-Length header.")
+        length = int(self.headers.get("Content-Length") or 0)
+        if not seconds:
+            return self.rfile.read(length)
+        parts = []
+        for index in range(_SLICES):
+            time.sleep(seconds / _SLICES)
+            parts.append(self.rfile.read(length * (index + 1) // _SLICES - length * index // _SLICES))
+        return b"".join(parts)
+
+    def _write_body(self, body: bytes, seconds: float) -> None:
+        """Writes the response body at a steady rate, over the given time."""
+        if not seconds:
+            self.wfile.write(body)
+            return
+        for index in range(_SLICES):
+            self.wfile.flush()
+            time.sleep(seconds / _SLICES)
+            self.wfile.write(body[len(body) * index // _SLICES : len(body) * (index + 1) // _SLICES])
 
     do_GET = do_POST = do_PUT = do_DELETE = serve

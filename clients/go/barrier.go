@@ -6,53 +6,53 @@ import (
 	"time"
 )
 
-// A Barrier lets its participants go on once all are there.
-type Barrier struct{ named }
+// A Barrier blocks its participants until all of them have arrived.
+type Barrier struct{ resource }
 
-// Barrier returns the barrier of that name.
+// Barrier returns a handle for the named barrier.
 func (c *Client) Barrier(name string) *Barrier {
-	return &Barrier{named{c.holding, "barriers", name}}
+	return &Barrier{resource{c, "barriers", name}}
 }
 
-// Barriers returns the barriers at which somebody waits and whose names begin with the prefix.
+// Barriers lists the barriers that have waiting participants and whose names start with the prefix.
 func (c *Client) Barriers(ctx context.Context, prefix string) ([]WaitingBarrier, error) {
-	return list[WaitingBarrier](ctx, c.holding.caller, "/v1/barriers", "prefix", prefix)
+	return list[WaitingBarrier](ctx, c.requester, "/v1/barriers", "prefix", prefix)
 }
 
-// BarrierOptions say how a participant waits.
+// BarrierOptions configures [Barrier.Arrive].
 type BarrierOptions struct {
-	// Data is what the others see of the participant.
+	// Data is shared with the other participants as JSON.
 	Data any
-	// Wait says how long to wait for the others, up to 10 min. Default: 1 min.
+	// Wait limits the wait. By default, the call waits until its context ends.
 	Wait time.Duration
 }
 
-// Arrive waits until as many participants are there as there are parties. It fails with [ErrBarrierIncomplete] if they
-// do not come in time.
-func (b *Barrier) Arrive(ctx context.Context, participant string, parties int, options *BarrierOptions) (Generation, error) {
-	o := valueOf(options)
-	wait := either(o.Wait, time.Minute)
-	body := Object{"participant": participant, "parties": parties, "data": o.Data, "waitMs": wait.Milliseconds()}
-	return ask[Generation](ctx, b.holding.caller, b.post("arrive", body, wait))
+// Arrive waits until the given number of parties have arrived. It fails with [ErrBarrierIncomplete] if the Wait option elapses or the
+// barrier is broken.
+func (b *Barrier) Arrive(ctx context.Context, participant string, parties int, options ...*BarrierOptions) (Generation, error) {
+	o := optionsOf(options)
+	wait := longer(orDefault(o.Wait, Forever), 1)
+	body := Object{"participant": participant, "parties": parties, "data": o.Data}
+	return sendJSON[Generation](ctx, b.client.requester, b.post("arrive", body, wait))
 }
 
-// State says who is there.
-func (b *Barrier) State(ctx context.Context) (BarrierState, error) {
-	return ask[BarrierState](ctx, b.holding.caller, b.get(0))
+// Get returns the participants that are waiting.
+func (b *Barrier) Get(ctx context.Context) (BarrierState, error) {
+	return sendJSON[BarrierState](ctx, b.client.requester, b.get(0))
 }
 
-// ForceRelease sends all away who wait. They fail with [ErrBarrierIncomplete].
+// ForceRelease breaks the barrier: all waiting participants fail with [ErrBarrierIncomplete].
 func (b *Barrier) ForceRelease(ctx context.Context, reason string) error {
 	return b.remove(ctx, "reason", reason)
 }
 
-// Events hands what happens to the barrier to a function, until that fails or the context is done. The latter is no
-// error.
-func (b *Barrier) Events(ctx context.Context, handle func(Event) error) error {
-	return b.events(ctx, handle)
+// Watch calls handle with the barrier's state and then with each change. It reconnects through outages, and returns handle's first
+// error, or nil when the context ends.
+func (b *Barrier) Watch(ctx context.Context, handle func(Event) error) error {
+	return b.watch(ctx, handle)
 }
 
-// Generation is who went on together.
+// A Generation is a set of participants that passed a barrier together.
 type Generation struct {
 	Name         string        `json:"name"`
 	Generation   int64         `json:"generation"`
@@ -60,24 +60,24 @@ type Generation struct {
 	Participants []Participant `json:"participants"`
 }
 
-// BarrierState is what everybody sees of a barrier.
+// BarrierState is the result of [Barrier.Get].
 type BarrierState struct {
 	Name string `json:"name"`
-	// Generation is the last one that went on.
+	// Generation is the number of the last completed generation.
 	Generation   int64         `json:"generation"`
 	Parties      int           `json:"parties"`
 	Participants []Participant `json:"participants"`
 }
 
-// WaitingBarrier is a barrier at which somebody waits.
+// A WaitingBarrier is a barrier that has waiting participants.
 type WaitingBarrier struct {
 	Name    string `json:"name"`
 	Parties int    `json:"parties"`
-	// Arrived are the names of those who are there.
+	// Arrived has the names of those participants.
 	Arrived []string `json:"arrived"`
 }
 
-// Participant is who came to a barrier.
+// A Participant has arrived at a barrier.
 type Participant struct {
 	Participant string          `json:"participant"`
 	Data        json.RawMessage `json:"data"`

@@ -1,13 +1,16 @@
-// Package lockservice has locks, semaphores, elections, queues and more for programs on many machines: the client of
-// LockService.
+// Package lockservice is the Go client for LockService, which provides distributed locks, counters, queues and leader election.
 //
-// What is held is a [Lease]. It renews itself until it is released, and its context ends the work before anybody else
-// can have what it is for.
+// A held lock, permit, leadership or group membership is a [Lease]. The client renews it in the background until it is released, and
+// cancels its context before another client can get the resource.
+//
+// Methods with a variadic options parameter take at most one value, which may be nil. If several are given, the last one is used.
+// A reason parameter is recorded in the service's audit log, and may be empty.
 package lockservice
 
 import (
+	"errors"
 	"fmt"
-	"net"
+	"log"
 	"net/http"
 	"net/url"
 	"os"
@@ -15,112 +18,140 @@ import (
 	"time"
 )
 
-// Options say where the service is, and who calls. All can be left out.
+// A Logger receives the client's warnings. [*log.Logger] implements it.
+type Logger interface {
+	Printf(format string, arguments ...any)
+}
+
+// Options configures a [Client]. All fields are optional.
 type Options struct {
-	// URLs are the addresses of the instances: if one fails, the next one is asked. Default: LOCKSERVICE_URL, or
-	// http://127.0.0.1:8080.
+	// URLs are the base URLs of the service's instances, which may include a path. After an error the client fails over to the next one.
+	// Default: LOCKSERVICE_URL, or else http://127.0.0.1:8080.
 	URLs []string
-	// Key is an API key or a token. Default: LOCKSERVICE_KEY, or the first line of the file that LOCKSERVICE_KEY_FILE
-	// names.
-	Key string
-	// Owner is what people read who look at a lock. Default: the machine's name and the process id.
+	// Key is an API key or bearer token, wrapped with [NewSecret]. Default: LOCKSERVICE_KEY, or else the first line of the file named by
+	// LOCKSERVICE_KEY_FILE.
+	Key Secret `json:"-"`
+	// Owner is the name that others see as the holder of a lock, as a candidate or as a group member. Default: host:pid.
 	Owner string
-	// RetryTimeout says for how long a call is repeated while the service is away, beside the time that it may wait.
+	// RetryTimeout is how long a call is retried while the service is unavailable. A call with a longer wait is retried for that long.
 	// Default: 30 s.
 	RetryTimeout time.Duration
-	// RetryTooManyRequests says whether requests that were refused with 429 are repeated, too.
+	// AttemptTimeout is how long an attempt may go without sending or receiving data, in addition to its wait. Default: 5 s.
+	AttemptTimeout time.Duration
+	// RetryTooManyRequests makes calls that do not wait retry status 429 after Retry-After. Waiting calls always do.
 	RetryTooManyRequests bool
-	// HTTPClient sends the requests, if TLS or a proxy need settings of their own. It must have no timeout, since
-	// requests may wait.
+	// Logger receives warnings about outages, failed handlers and lost leadership. Default: the standard logger.
+	Logger Logger
+	// HTTPClient sends the requests, for example with custom TLS settings. Its Timeout and CheckRedirect are ignored. The default honors
+	// HTTP_PROXY, HTTPS_PROXY and NO_PROXY, except for loopback addresses.
 	HTTPClient *http.Client
 }
 
-// A Client is the way to the service. Make one for the whole program: all its methods can be called by several
-// goroutines at once, and one request renews all that it holds.
+// A Client calls the service. Create one per process: it is safe for concurrent use, and renews all its leases in one request.
 //
-// Calls are repeated while the service is away, each under a key of its own, so that a change whose answer was lost is
-// made once. If the context of a call ends first, its error is that of the context, and perhaps the change was made.
-//
-// Options can be nil everywhere.
+// Calls are retried while the service is unavailable. Every write carries an idempotency key, so it is applied once even if it is
+// retried. If the context ends first, the call returns the context's error, and a write may or may not have been applied.
 type Client struct {
-	holding *holding
-	owner   string
+	requester *requester
+	leases    *leaseManager
+	owner     string
 }
 
-// New makes a client. It connects with its first call.
-func New(options *Options) (*Client, error) {
-	o := valueOf(options)
-	if len(o.URLs) == 0 {
-		o.URLs = []string{either(os.Getenv("LOCKSERVICE_URL"), "http://127.0.0.1:8080")}
+// New creates a client. It connects on its first call.
+func New(options ...*Options) (*Client, error) {
+	o := optionsOf(options)
+	if o.RetryTimeout < 0 || o.AttemptTimeout < 0 {
+		return nil, fmt.Errorf("lockservice: timeouts must not be negative, but got %v and %v", o.RetryTimeout, o.AttemptTimeout)
 	}
-	c := &caller{http: newHTTPClient(o.HTTPClient), key: o.Key, retryTimeout: either(o.RetryTimeout, 30*time.Second), retryTooMany: o.RetryTooManyRequests}
-	for _, address := range o.URLs {
-		if parsed, err := url.Parse(address); err != nil || parsed.Host == "" || !strings.HasPrefix(parsed.Scheme, "http") {
-			return nil, fmt.Errorf("lockservice: %q is not the address of a service", address)
-		}
-		c.addresses = append(c.addresses, strings.TrimRight(address, "/"))
+	if err := option("AttemptTimeout", o.AttemptTimeout).check(); err != nil {
+		return nil, err
 	}
-	if c.key == "" {
-		key, err := keyOfEnvironment()
-		if err != nil {
-			return nil, fmt.Errorf("lockservice: %w", err)
-		}
-		c.key = key
+	urls, err := baseURLs(o.URLs)
+	if err != nil {
+		return nil, err
+	}
+	key, err := resolveKey(o.Key.reveal())
+	if err != nil {
+		return nil, err
+	}
+	if o.Logger == nil {
+		o.Logger = log.Default()
 	}
 	if o.Owner == "" {
 		host, _ := os.Hostname()
 		o.Owner = fmt.Sprintf("%s:%d", host, os.Getpid())
 	}
-	return &Client{newHolding(c), o.Owner}, nil
+	r := &requester{
+		http:           newHTTPClient(o.HTTPClient),
+		urls:           urls,
+		key:            NewSecret(key),
+		retryTimeout:   orDefault(o.RetryTimeout, 30*time.Second),
+		attemptTimeout: orDefault(o.AttemptTimeout, 5*time.Second),
+		retryTooMany:   o.RetryTooManyRequests,
+		logger:         o.Logger,
+		closed:         make(chan struct{}),
+	}
+	return &Client{r, newLeaseManager(r), o.Owner}, nil
 }
 
-// Close gives back all that is still held.
+// Close ends all waits, consumers and watchers with [ErrClosed], and releases all leases. It cancels the leases' contexts but does not
+// wait for work that is running under them, so stop that work first.
 func (c *Client) Close() {
-	c.holding.close()
-	c.holding.http.CloseIdleConnections()
+	c.requester.close()
+	c.leases.close()
+	c.requester.http.CloseIdleConnections()
 }
 
-func newHTTPClient(given *http.Client) *http.Client {
-	client := valueOf(given)
-	// Nobody else gets the key.
-	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	if given == nil {
-		client.Transport = &http.Transport{
-			Proxy:       http.ProxyFromEnvironment,
-			DialContext: (&net.Dialer{Timeout: answerTime, KeepAlive: answerTime}).DialContext,
-			// With HTTP/2 all calls would share one connection, and the next try would wait at the machine that has gone.
-			ForceAttemptHTTP2:   false,
-			MaxIdleConnsPerHost: 100,
-			IdleConnTimeout:     time.Minute,
-			TLSHandshakeTimeout: answerTime,
+func baseURLs(urls []string) ([]string, error) {
+	if len(urls) == 0 {
+		urls = []string{orDefault(os.Getenv("LOCKSERVICE_URL"), "http://127.0.0.1:8080")}
+	}
+	var trimmed []string
+	for _, text := range urls {
+		parsed, err := url.Parse(text)
+		isValid := err == nil && parsed.Host != "" && (parsed.Scheme == "http" || parsed.Scheme == "https")
+		if strings.ContainsAny(text, "?#") || strings.Contains(text, "@") && (!isValid || parsed.User != nil) {
+			return nil, errors.New("lockservice: a URL must not contain credentials, a query or a fragment; pass an API key in Options.Key")
+		}
+		if !isValid {
+			return nil, fmt.Errorf("lockservice: %q is not an http:// or https:// URL", text)
+		}
+		trimmed = append(trimmed, strings.TrimRight(text, "/"))
+	}
+	return trimmed, nil
+}
+
+func resolveKey(key string) (string, error) {
+	key = orDefault(key, os.Getenv("LOCKSERVICE_KEY"))
+	if file := os.Getenv("LOCKSERVICE_KEY_FILE"); key == "" && file != "" {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return "", fmt.Errorf("lockservice: reading LOCKSERVICE_KEY_FILE: %w", err)
+		}
+		key, _, _ = strings.Cut(string(text), "\n")
+	}
+	key = strings.TrimSpace(key)
+	if strings.IndexFunc(key, func(r rune) bool { return r < ' ' || r > '~' }) >= 0 {
+		return "", errors.New("lockservice: the key must consist of printable ASCII characters")
+	}
+	return key, nil
+}
+
+// optionsOf returns a copy of the last options that are not nil, or the zero value.
+func optionsOf[T any](options []*T) T {
+	var result T
+	for _, one := range options {
+		if one != nil {
+			result = *one
 		}
 	}
-	return &client
+	return result
 }
 
-func keyOfEnvironment() (string, error) {
-	file := os.Getenv("LOCKSERVICE_KEY_FILE")
-	if key := os.Getenv("LOCKSERVICE_KEY"); key != "" || file == "" {
-		return key, nil
+func orDefault[T comparable](value, fallback T) T {
+	var zero T
+	if value == zero {
+		return fallback
 	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return "", err
-	}
-	return strings.TrimSpace(strings.SplitN(string(text), "\n", 2)[0]), nil
-}
-
-// valueOf returns the options that were given, or those that are the default.
-func valueOf[T any](options *T) T {
-	if options == nil {
-		return *new(T)
-	}
-	return *options
-}
-
-func either[T comparable](given, otherwise T) T {
-	if given == *new(T) {
-		return otherwise
-	}
-	return given
+	return value
 }

@@ -6,15 +6,15 @@ import (
 	"unsafe"
 )
 
-// clockBootTime is CLOCK_BOOTTIME. The clock of package time stands still while the machine sleeps: a holder that wakes
-// up would believe in a lease that is long over.
+// clockBootTime is CLOCK_BOOTTIME. The monotonic clock of package time stops during a system suspend, so a holder would wake up and
+// trust a lease that has expired.
 const clockBootTime = 7
 
-// now returns the time on a clock that nobody sets and that goes on while the machine sleeps.
+// now returns the time on a monotonic clock that keeps running while the machine is suspended.
 func now() time.Duration {
 	var t syscall.Timespec
 	if _, _, failure := syscall.Syscall(syscall.SYS_CLOCK_GETTIME, clockBootTime, uintptr(unsafe.Pointer(&t)), 0); failure != 0 {
-		panic("lockservice: there is no clock to count leases by: " + failure.Error())
+		panic("lockservice: cannot read CLOCK_BOOTTIME: " + failure.Error())
 	}
 	return time.Duration(t.Nano())
 }

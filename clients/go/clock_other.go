@@ -8,18 +8,18 @@ import (
 )
 
 var (
-	start    = time.Now()
-	sleeping sync.Mutex
-	slept    time.Duration
+	clockStart  = time.Now()
+	suspendedMu sync.Mutex
+	suspended   time.Duration
 )
 
-// now returns the time on a clock that never goes back and that goes on while the machine sleeps. That of package time
-// may stand still then, so the clock of the day tells. If somebody sets that one forward, leases end early.
+// now returns the time on a monotonic clock that keeps running while the machine is suspended. The monotonic clock of package time may
+// stop then, so the wall clock supplies the difference. Setting the wall clock forward ends leases early, which is safe.
 func now() time.Duration {
-	time := time.Now()
-	awake, day := time.Sub(start), time.Round(0).Sub(start.Round(0))
-	sleeping.Lock()
-	defer sleeping.Unlock()
-	slept = longer(slept, day-awake)
-	return awake + slept
+	current := time.Now()
+	awake, wall := current.Sub(clockStart), current.Round(0).Sub(clockStart.Round(0))
+	suspendedMu.Lock()
+	defer suspendedMu.Unlock()
+	suspended = longer(suspended, wall-awake)
+	return awake + suspended
 }

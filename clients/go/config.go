@@ -9,124 +9,121 @@ import (
 	"time"
 )
 
-// One request waits so long for a change: short enough for proxies.
-const watchTime = 30 * time.Second
+// A Config is a versioned configuration value that clients can watch.
+type Config struct{ resource }
 
-// A Config is a value by its key, which all programs see within a second.
-type Config struct{ named }
-
-// Config returns the configuration of that key.
+// Config returns a handle for the configuration key.
 func (c *Client) Config(key string) *Config {
-	return &Config{named{c.holding, "config", key}}
+	return &Config{resource{c, "config", key}}
 }
 
-// Configs returns the keys that begin with the prefix.
+// Configs lists the keys that start with the prefix.
 func (c *Client) Configs(ctx context.Context, prefix string) ([]ConfigState, error) {
-	return list[ConfigState](ctx, c.holding.caller, "/v1/config", "prefix", prefix)
+	return list[ConfigState](ctx, c.requester, "/v1/config", "prefix", prefix)
 }
 
-// A ConfigValue is a value, and what names it.
+// A ConfigValue is one version of a configuration value.
 type ConfigValue struct {
-	// Body is the value as it was put.
+	// Body has the bytes that were stored.
 	Body        []byte
 	ContentType string
-	// ETag names this value, so that Put can replace it and no later one.
+	// ETag identifies this version. Pass it to [Config.Put] to replace this version and no later one.
 	ETag string
 }
 
-// Decode reads a value that is JSON.
+// Decode unmarshals a JSON value.
 func (v ConfigValue) Decode(value any) error {
 	return json.Unmarshal(v.Body, value)
 }
 
-// Get returns the value. It fails with [ErrNotFound] if there is none.
+// Get returns the current value. It fails with [ErrNotFound] if the key does not exist.
 func (c *Config) Get(ctx context.Context) (ConfigValue, error) {
 	return c.fetch(ctx, c.get(0))
 }
 
-// GetVersion returns an earlier value that is still kept.
+// GetVersion returns an earlier version that is still in the history.
 func (c *Config) GetVersion(ctx context.Context, version int64) (ConfigValue, error) {
 	return c.fetch(ctx, c.get(0, "version", strconv.FormatInt(version, 10)))
 }
 
-// ConfigOptions say under which conditions a value is changed.
+// ConfigOptions configures [Config.Put].
 type ConfigOptions struct {
-	// ETag is that of the value to replace. If there is another one by now, Put fails with [ErrPreconditionFailed].
+	// ETag makes Put fail with [ErrPreconditionFailed] unless the current value has this tag.
 	ETag string
-	// IfNone says that there must be no value.
+	// IfNone makes Put fail with [ErrPreconditionFailed] if the key exists.
 	IfNone bool
-	// Lease removes the key when it ends.
+	// Lease binds the key to a lease, so that it is deleted when the lease ends.
 	Lease *Lease
-	// Comment is for people who read the history.
+	// Comment is shown in the key's history.
 	Comment string
 }
 
-// Put changes the value. A []byte is put as it is, and everything else as JSON.
-func (c *Config) Put(ctx context.Context, value any, options *ConfigOptions) (ConfigState, error) {
-	o := valueOf(options)
+// Put stores a []byte as raw bytes, and any other value as JSON.
+func (c *Config) Put(ctx context.Context, value any, options ...*ConfigOptions) (ConfigState, error) {
+	o := optionsOf(options)
 	query := []string{"comment", o.Comment}
 	if o.Lease != nil {
-		query = append(query, "leaseId", o.Lease.id)
+		query = append(query, "leaseId", o.Lease.ID())
 	}
-	call := change(http.MethodPut, withQuery(c.path(), query...), value, 0).with("If-Match", o.ETag)
+	call := write(http.MethodPut, withQuery(c.path(), query...), value, 0).with("If-Match", o.ETag)
 	if o.IfNone {
 		call = call.with("If-None-Match", "*")
 	}
 	if _, isBytes := value.([]byte); isBytes {
 		call = call.with("Content-Type", "application/octet-stream")
 	} else if value == nil {
-		call.body = []byte("null")
+		call.body = json.RawMessage("null")
 	}
-	return ask[ConfigState](ctx, c.holding.caller, call)
+	return sendJSON[ConfigState](ctx, c.client.requester, call)
 }
 
-// Watch hands the value as it is to a function, and then each other one; nil while there is none. It ends when the
-// function fails or the context is done; the latter is no error. Values that lasted for a moment may be missed.
+// Watch calls handle with the current value and then with each new one, or with nil while the key does not exist. Short-lived values
+// may be skipped. It retries through outages, and returns handle's first error, or nil when the context ends.
 func (c *Config) Watch(ctx context.Context, handle func(*ConfigValue) error) error {
-	known := ConfigValue{}
-	for wait := time.Duration(0); ; {
-		value, err := c.fetch(ctx, c.get(wait).with("If-None-Match", known.ETag))
-		isNone := errors.Is(err, ErrNotFound)
-		if err != nil && !isNone {
-			if goesOn(ctx, err) {
+	return c.client.requester.runLoop(ctx, func(ctx context.Context) error {
+		var current ConfigValue
+		for wait := time.Duration(0); ; {
+			value, err := c.fetch(ctx, c.get(wait).with("If-None-Match", current.ETag))
+			exists := !errors.Is(err, ErrNotFound)
+			if err != nil && exists {
+				if err := c.client.requester.backOff(ctx, c.path(), err); err != nil {
+					return err
+				}
 				continue
 			}
-			if ctx.Err() != nil {
-				return nil
+			isUnchanged := value.ETag == current.ETag && wait > 0
+			current, wait = value, pollTime
+			if isUnchanged {
+				continue
 			}
-			return err
+			if exists {
+				err = handle(&value)
+			} else {
+				err = handle(nil)
+			}
+			if err != nil {
+				return err
+			}
 		}
-		isSame := value.ETag == known.ETag && wait > 0
-		known, wait = value, watchTime
-		if isSame {
-			continue
-		}
-		var told *ConfigValue
-		if !isNone {
-			told = &value
-		}
-		if err := handle(told); err != nil {
-			return err
-		}
-	}
+	})
 }
 
-// History returns the last versions, newest first.
+// History returns the retained versions, newest first.
 func (c *Config) History(ctx context.Context) ([]ConfigState, error) {
-	return list[ConfigState](ctx, c.holding.caller, c.path("history"))
+	return list[ConfigState](ctx, c.client.requester, c.path("history"))
 }
 
-// RollBack puts an earlier value again.
+// RollBack stores the value of an earlier version as a new version.
 func (c *Config) RollBack(ctx context.Context, version int64) (ConfigState, error) {
-	return ask[ConfigState](ctx, c.holding.caller, c.post("rollback", Object{"version": version}, 0))
+	return sendJSON[ConfigState](ctx, c.client.requester, c.post("rollback", Object{"version": version}, 0))
 }
 
-// Remove removes the key.
+// Remove deletes the key.
 func (c *Config) Remove(ctx context.Context, reason string) error {
 	return c.remove(ctx, "reason", reason)
 }
 
-// ConfigState is what everybody sees of a key beside its value.
+// ConfigState is the metadata of one version of a key.
 type ConfigState struct {
 	Key         string    `json:"key"`
 	Version     int64     `json:"version"`
@@ -138,9 +135,9 @@ type ConfigState struct {
 }
 
 func (c *Config) fetch(ctx context.Context, call call) (ConfigValue, error) {
-	given, err := c.holding.send(ctx, call)
+	result, err := c.client.requester.send(ctx, call)
 	if err != nil {
 		return ConfigValue{}, err
 	}
-	return ConfigValue{given.body, given.header.Get("Content-Type"), either(given.header.Get("ETag"), call.header["If-None-Match"])}, nil
+	return ConfigValue{result.body, result.header.Get("Content-Type"), orDefault(result.header.Get("ETag"), call.header["If-None-Match"])}, nil
 }

@@ -2,114 +2,193 @@ package lockservice
 
 import (
 	"context"
-	"log"
+	"errors"
+	"fmt"
+	"strings"
 	"sync"
 	"time"
+	"unicode"
 )
 
 const (
-	// One request waits so long for messages: short enough for proxies.
-	takeTime     = 30 * time.Second
-	mostMessages = 100
+	// pollTime is how long one request of a consumer or watcher waits. It is below the usual idle timeout of proxies.
+	pollTime              = 30 * time.Second
+	maxMessagesPerRequest = 100
+	maxRetryDelay         = 7 * 24 * time.Hour
+	// The service stores at most this many characters of a failure reason.
+	maxReasonLength = 1000
+	// stoppingTimeout is how long a stopping consumer retries an ack or nack. Kubernetes kills a process 30 s after SIGTERM.
+	stoppingTimeout = 10 * time.Second
 )
 
-// ConsumeOptions say how a consumer works.
+var errHandlerAborted = errors.New("the handler panicked or called runtime.Goexit")
+
+// ConsumeOptions configures [Queue.Consume].
 type ConsumeOptions struct {
-	// Concurrency is how many messages are worked on at once. Default: 1.
+	// Concurrency is how many messages are processed at the same time. Default: 1.
 	Concurrency int
-	// Lease is after what time others get a message if this process dies. Default: 30 s. It is renewed while the handler
-	// works.
+	// Lease is how long a message stays hidden from other consumers if this process dies. It is extended while the handler runs.
+	// Default: 30 s.
 	Lease time.Duration
-	// Pause is after what time a message comes back whose handler failed, doubled with each delivery up to 5 min.
-	// Default: 1 s.
-	Pause time.Duration
-	// OnError hears of failed handlers, and of acknowledgements that came too late. Default: they are logged.
+	// RetryDelay is the delay before a message is redelivered after its handler failed, up to 7 days. By default the queue's backoff
+	// applies, which is 0 unless it has been set with [Queue.Set].
+	RetryDelay time.Duration
+	// OnError is called when a handler fails or a message cannot be acknowledged. By default the error goes to the client's logger.
 	OnError func(err error, message *Message)
 }
 
-const longestRetryPause = 5 * time.Minute
-
-// Consume works on the messages of the queue until the context is done. Then it takes no further one, and returns as
-// soon as the handlers that are at work have returned; that is no error.
+// Consume calls handle for each message, each time in a new goroutine, and retries through outages. When the context ends, it takes no
+// more messages, waits for the running handlers, and returns nil. It returns early on a permanent error, such as [ErrForbidden]. While
+// it is stopping, it retries each ack or nack for at most 10 s.
 //
-// A message is leased for as long as its handler works, and acknowledged if that returns nil. Otherwise it comes back
-// later. It may also come again after a crash: what must not be done twice needs a record of its own. The context of
-// the handler is done when others may soon get the message.
-func (q *Queue) Consume(ctx context.Context, handle func(context.Context, *Message) error, options *ConsumeOptions) error {
-	o := valueOf(options)
-	o.Concurrency, o.Lease, o.Pause = either(o.Concurrency, 1), either(o.Lease, 30*time.Second), either(o.Pause, time.Second)
+// A message is acknowledged if its handler returns nil. If the handler returns an error, the message is redelivered later. If it panics,
+// the message is returned to the queue and the panic continues. A message may also be redelivered after a crash, so make the handler
+// idempotent.
+//
+// The handler's context has the values of ctx but does not end with it, so that a shutdown lets the handler finish. It ends with the cause
+// [ErrLeaseLost] if the message's lease is lost.
+func (q *Queue) Consume(ctx context.Context, handle func(context.Context, *Message) error, options ...*ConsumeOptions) error {
+	o := optionsOf(options)
+	o.Concurrency, o.Lease = orDefault(o.Concurrency, 1), orDefault(o.Lease, defaultMessageLease)
+	switch {
+	case handle == nil:
+		return errors.New("lockservice: the handler is nil")
+	case o.Concurrency < 0:
+		return fmt.Errorf("lockservice: Concurrency must be positive, but is %d", o.Concurrency)
+	case o.RetryDelay < 0 || o.RetryDelay > maxRetryDelay:
+		return fmt.Errorf("lockservice: RetryDelay must be between 0 and 7 days, but is %v", o.RetryDelay)
+	}
+	if err := option("RetryDelay", o.RetryDelay).check(); err != nil {
+		return err
+	}
 	if o.OnError == nil {
 		o.OnError = func(err error, message *Message) {
-			log.Printf("lockservice: message %s of the queue %s comes back: %v", message.MessageID, q.name, err)
+			q.client.requester.logger.Printf("lockservice: message %s of queue %q was not acknowledged: %v", message.MessageID, q.name, err)
 		}
 	}
-	leases := newRenewals(mostMessages, func(ids []string, unanswered int) (map[string]time.Duration, error) {
-		return q.extend(context.Background(), ids, o.Lease, unanswered)
+	c := &consumer{queue: q, handle: handle, options: o, busy: make(chan struct{}, o.Concurrency)}
+	c.renewer = newRenewer(maxMessagesPerRequest, func(ids []string, inFlight int) (expiries, error) {
+		return q.extend(context.Background(), ids, o.Lease, inFlight)
 	})
-	var atWork sync.WaitGroup
-	defer atWork.Wait()
-	free := make(chan struct{}, o.Concurrency)
-	for i := 0; i < o.Concurrency; i++ {
-		free <- struct{}{}
-	}
+	return q.client.requester.runLoop(ctx, c.run)
+}
+
+// A consumer dequeues messages whenever a handler slot is free, and extends their leases in batches.
+type consumer struct {
+	queue   *Queue
+	handle  func(context.Context, *Message) error
+	options ConsumeOptions
+	renewer *renewer
+	// busy is a semaphore with one element for each reserved handler slot.
+	busy chan struct{}
+}
+
+func (c *consumer) run(ctx context.Context) error {
+	var handlers sync.WaitGroup
+	defer handlers.Wait()
+	// A permanent error also stops the consumer, so the handlers must see the context end in that case too.
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	for {
-		count := take(ctx, free)
-		if count == 0 {
-			return nil
+		slots, err := c.reserveSlots(ctx)
+		if err != nil {
+			return err
 		}
-		messages, err := q.Dequeue(ctx, &DequeueOptions{Max: count, Wait: takeTime, Lease: o.Lease})
-		if err != nil && !goesOn(ctx, err) && ctx.Err() == nil {
+		messages, err := c.queue.Dequeue(ctx, &DequeueOptions{Max: slots, Wait: pollTime, Lease: c.options.Lease})
+		if err := c.queue.client.requester.backOff(ctx, c.queue.path("dequeue"), err); err != nil {
 			return err
 		}
 		for _, message := range messages {
-			message := message
-			leases.add(message.lease)
-			atWork.Add(1)
-			go func() {
-				defer atWork.Done()
-				defer func() { free <- struct{}{} }()
-				defer leases.remove(message.lease)
-				q.work(ctx, message, handle, o)
-			}()
+			c.renewer.add(message.lease)
+			handlers.Add(1)
+			go func(message *Message) {
+				defer handlers.Done()
+				defer c.renewer.remove(message.lease)
+				c.process(ctx, message)
+			}(message)
 		}
-		for i := len(messages); i < count; i++ {
-			free <- struct{}{}
+		for i := len(messages); i < slots; i++ {
+			<-c.busy
 		}
 	}
 }
 
-// take waits until a handler is free, and returns how many are; 0 if the context is done.
-func take(ctx context.Context, free <-chan struct{}) int {
+// reserveSlots waits for a free handler slot, reserves as many as one request can fill, and returns their number.
+func (c *consumer) reserveSlots(ctx context.Context) (int, error) {
 	select {
 	case <-ctx.Done():
-		return 0
-	case <-free:
+		return 0, ctx.Err()
+	case c.busy <- struct{}{}:
 	}
-	for count := 1; count < mostMessages; count++ {
+	for count := 1; count < maxMessagesPerRequest; count++ {
 		select {
-		case <-free:
+		case c.busy <- struct{}{}:
 		default:
-			return count
+			return count, nil
 		}
 	}
-	return mostMessages
+	return maxMessagesPerRequest, nil
 }
 
-func (q *Queue) work(ctx context.Context, message *Message, handle func(context.Context, *Message) error, o ConsumeOptions) {
-	failure := handle(message.lease.Context(valuesOf{ctx}), message)
-	ctx = context.Background()
+func (c *consumer) process(ctx context.Context, message *Message) {
+	// The message is settled in a deferred function, so that it is also returned if the handler panics.
+	failure := errHandlerAborted
+	defer func() {
+		value := recover()
+		c.settle(ctx.Done(), message, failure)
+		if value != nil {
+			// The slot stays reserved, so that this dying process does not dequeue the message again.
+			panic(value)
+		}
+		<-c.busy
+	}()
+	failure = c.handle(message.lease.Context(withoutCancel{ctx}), message)
+}
+
+func (c *consumer) settle(stopping <-chan struct{}, message *Message, failure error) {
+	ctx, giveUp := context.WithCancel(context.Background())
+	defer giveUp()
+	go func(ctx context.Context) {
+		select {
+		case <-stopping:
+			_ = sleep(ctx, stoppingTimeout)
+			giveUp()
+		case <-ctx.Done():
+		}
+	}(ctx)
+	if errors.Is(failure, errHandlerAborted) {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, cleanupTimeout)
+		defer cancel()
+	}
 	var err error
 	if failure == nil {
-		err = q.Ack(ctx, message)
+		err = c.queue.Ack(ctx, message)
 	} else {
-		o.OnError(failure, message)
-		pause := o.Pause
-		for i := 1; i < message.DeliveryCount && pause < longestRetryPause; i++ {
-			pause *= 2
-		}
-		err = q.Nack(ctx, shorter(pause, longestRetryPause), message)
+		body := omitZero(Object{"delayMs": c.options.RetryDelay, "reason": failureReason(failure)})
+		err = c.queue.settle(ctx, "nack", body, []*Message{message})
+		c.options.OnError(failure, message)
+	}
+	if errors.Is(err, context.Canceled) {
+		err = &Error{Code: codeOutcomeUnknown, Detail: "the consumer stopped before the service confirmed the ack or nack"}
 	}
 	if err != nil {
-		o.OnError(err, message)
+		c.options.OnError(err, message)
 	}
 }
+
+// failureReason converts an error into one line that the service accepts.
+func failureReason(err error) string {
+	reason := []rune(strings.Join(strings.FieldsFunc(fmt.Sprint(err), unicode.IsControl), " "))
+	if len(reason) > maxReasonLength {
+		reason = reason[:maxReasonLength]
+	}
+	return string(reason)
+}
+
+// withoutCancel has the values of a context but never ends, like context.WithoutCancel in Go 1.21.
+type withoutCancel struct{ context.Context }
+
+func (withoutCancel) Deadline() (time.Time, bool) { return time.Time{}, false }
+func (withoutCancel) Done() <-chan struct{}       { return nil }
+func (withoutCancel) Err() error                  { return nil }

@@ -7,73 +7,73 @@ import (
 	"time"
 )
 
-// A Counter is a number that all programs change together.
-type Counter struct{ named }
+// A Counter is an atomic signed 64-bit counter.
+type Counter struct{ resource }
 
-// Counter returns the counter of that name.
+// Counter returns a handle for the named counter.
 func (c *Client) Counter(name string) *Counter {
-	return &Counter{named{c.holding, "counters", name}}
+	return &Counter{resource{c, "counters", name}}
 }
 
-// Counters returns the counters whose names begin with the prefix.
+// Counters lists the counters whose names start with the prefix.
 func (c *Client) Counters(ctx context.Context, prefix string) ([]CounterState, error) {
-	return list[CounterState](ctx, c.holding.caller, "/v1/counters", "prefix", prefix)
+	return list[CounterState](ctx, c.requester, "/v1/counters", "prefix", prefix)
 }
 
-// IncrementOptions say which values a counter may have.
+// IncrementOptions configures [Counter.Increment].
 type IncrementOptions struct {
-	// Min and Max are the bounds that it must not leave.
+	// Min and Max are optional inclusive bounds for the result.
 	Min, Max *int64
-	// Initial is the value before the first increment.
+	// Initial is the value of a counter that does not exist yet.
 	Initial int64
 }
 
-// Increment adds to the counter, once, and returns its value. It fails with [ErrCounterOutOfRange] if that would leave
-// the bounds.
-func (c *Counter) Increment(ctx context.Context, by int64, options *IncrementOptions) (int64, error) {
-	o := valueOf(options)
-	body := given(Object{"min": o.Min, "max": o.Max, "initial": o.Initial})
+// Increment adds by, which may be negative, and returns the new value. It creates the counter if necessary, and fails with
+// [ErrCounterOutOfRange] if the result would be out of bounds.
+func (c *Counter) Increment(ctx context.Context, by int64, options ...*IncrementOptions) (int64, error) {
+	o := optionsOf(options)
+	body := omitZero(Object{"min": o.Min, "max": o.Max, "initial": o.Initial})
 	body["by"] = by
-	reply, err := ask[struct{ Value int64 }](ctx, c.holding.caller, c.post("increment", body, 0))
+	reply, err := sendJSON[struct{ Value int64 }](ctx, c.client.requester, c.post("increment", body, 0))
 	return reply.Value, err
 }
 
-// State returns its value.
-func (c *Counter) State(ctx context.Context) (CounterState, error) {
-	return ask[CounterState](ctx, c.holding.caller, c.get(0))
+// Get returns the counter's value. It fails with [ErrNotFound] if the counter does not exist.
+func (c *Counter) Get(ctx context.Context) (CounterState, error) {
+	return sendJSON[CounterState](ctx, c.client.requester, c.get(0))
 }
 
-// WaitForAtLeast returns its value as soon as that is high enough, or when the time to wait is over.
+// WaitForAtLeast waits until the counter is at least value. It fails with [ErrCounterOutOfRange] if the wait elapses first.
 func (c *Counter) WaitForAtLeast(ctx context.Context, value int64, wait time.Duration) (CounterState, error) {
-	return ask[CounterState](ctx, c.holding.caller, c.get(wait, "atLeast", strconv.FormatInt(value, 10)))
+	return sendJSON[CounterState](ctx, c.client.requester, c.get(wait, "atLeast", strconv.FormatInt(value, 10)))
 }
 
-// WaitForAtMost returns its value as soon as that is low enough, or when the time to wait is over.
+// WaitForAtMost waits until the counter is at most value. It fails with [ErrCounterOutOfRange] if the wait elapses first.
 func (c *Counter) WaitForAtMost(ctx context.Context, value int64, wait time.Duration) (CounterState, error) {
-	return ask[CounterState](ctx, c.holding.caller, c.get(wait, "atMost", strconv.FormatInt(value, 10)))
+	return sendJSON[CounterState](ctx, c.client.requester, c.get(wait, "atMost", strconv.FormatInt(value, 10)))
 }
 
-// Set gives it a value.
+// Set sets the counter's value.
 func (c *Counter) Set(ctx context.Context, value int64) (CounterState, error) {
-	return ask[CounterState](ctx, c.holding.caller, c.put(Object{"value": value}))
+	return sendJSON[CounterState](ctx, c.client.requester, c.put(Object{"value": value}))
 }
 
-// SetIf gives it a value, unless it was changed since it had that version: then it fails with [ErrPreconditionFailed].
+// SetIf sets the value if the counter still has the given version, and otherwise fails with [ErrPreconditionFailed].
 func (c *Counter) SetIf(ctx context.Context, version, value int64) (CounterState, error) {
 	call := c.put(Object{"value": value}).with("If-Match", fmt.Sprintf(`"%d"`, version))
-	return ask[CounterState](ctx, c.holding.caller, call)
+	return sendJSON[CounterState](ctx, c.client.requester, call)
 }
 
-// Remove removes the counter.
+// Remove deletes the counter.
 func (c *Counter) Remove(ctx context.Context, reason string) error {
 	return c.remove(ctx, "reason", reason)
 }
 
-// CounterState is the value of a counter.
+// CounterState is the result of [Counter.Get].
 type CounterState struct {
 	Name  string `json:"name"`
 	Value int64  `json:"value"`
-	// Version rises with every change.
+	// Version increases with every change.
 	Version    int64     `json:"version"`
 	ModifiedAt time.Time `json:"modifiedAt"`
 }

@@ -3,95 +3,137 @@ package lockservice
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"time"
 )
 
-// An Election lets one of many candidates lead, and everybody see who.
-type Election struct {
-	named
-	owner string
-}
+// An Election lets one candidate lead at a time. Any client can look up the leader.
+type Election struct{ resource }
 
-// Election returns the election of that name.
+// Election returns a handle for the named election.
 func (c *Client) Election(name string) *Election {
-	return &Election{named{c.holding, "elections", name}, c.owner}
+	return &Election{resource{c, "elections", name}}
 }
 
-// Elections returns the elections that have a leader and whose names begin with the prefix.
+// Elections lists the elections that have a leader and whose names start with the prefix.
 func (c *Client) Elections(ctx context.Context, prefix string) ([]ElectionState, error) {
-	return list[ElectionState](ctx, c.holding.caller, "/v1/elections", "prefix", prefix)
+	return list[ElectionState](ctx, c.requester, "/v1/elections", "prefix", prefix)
 }
 
-// ElectionOptions say how a candidate stands.
+// ElectionOptions configures a campaign.
 type ElectionOptions struct {
-	// Candidate is its name. Default: the owner of the client's options.
+	// Candidate is this candidate's name. Default: the client's owner.
 	Candidate string
-	// Value is what everybody sees of the leader, its address for instance.
+	// Value is published as JSON while this candidate leads, for example its address.
 	Value any
-	// TTL is how long the lease lasts if this process dies. Default: 30 s.
+	// TTL is how long the lease lasts without renewal, for example if this process dies. Default: 30 s.
 	TTL time.Duration
-	// Wait says how long to wait for other leaders: not at all by default, or [Forever].
+	// Wait limits the wait. By default, the call waits until its context ends.
 	Wait time.Duration
-	// Priority from 0 to 9 lets the candidate go before others who wait.
+	// Priority is from 0 to 9. Waiters with a higher priority are served first.
 	Priority int
 }
 
-// Campaign leads until the lease is released. Its fencing token is the term. It fails with [ErrNotElected] if others
-// led for all the time to wait.
-func (e *Election) Campaign(ctx context.Context, options *ElectionOptions) (*Lease, error) {
-	o := valueOf(options)
-	body := given(Object{"candidate": either(o.Candidate, e.owner), "ttlMs": o.TTL, "priority": o.Priority})
-	body["value"] = o.Value
-	return e.holding.acquire(ctx, e.path("campaign"), body, o.Wait, nil)
+// Campaign waits until this client is the leader or the context ends, and retries through outages. The lease's fencing token is the
+// term. It fails with [ErrNotElected] if the Wait option elapses.
+func (e *Election) Campaign(ctx context.Context, options ...*ElectionOptions) (*Lease, error) {
+	o := optionsOf(options)
+	return e.campaign(ctx, o, orDefault(o.Wait, Forever))
 }
 
-// Proclaim changes what everybody sees of the leader, who has that lease.
+// TryCampaign is like [Election.Campaign], but fails with [ErrNotElected] at once if there is a leader.
+func (e *Election) TryCampaign(ctx context.Context, options ...*ElectionOptions) (*Lease, error) {
+	return e.campaign(ctx, optionsOf(options), 0)
+}
+
+// RunWhileLeader waits to become the leader and calls lead. If leadership is lost, it cancels lead's context with the cause
+// [ErrLeaseLost], waits for lead to return, and campaigns again. It keeps campaigning through outages, and ignores the Wait option.
+//
+// If lead returns while it is the leader, the client resigns and returns lead's result. When ctx ends, it waits for lead, resigns, and
+// returns nil, unless lead returned an error other than the context's.
+func (e *Election) RunWhileLeader(ctx context.Context, lead func(context.Context, *Lease) error, options ...*ElectionOptions) error {
+	if lead == nil {
+		return errors.New("lockservice: the function is nil")
+	}
+	for {
+		wasLost, err := e.runTerm(ctx, lead, optionsOf(options))
+		if ctx.Err() != nil && (wasLost || errors.Is(err, ctx.Err()) || errors.Is(err, Cause(ctx))) {
+			return nil
+		}
+		if !wasLost {
+			return err
+		}
+		e.client.requester.logger.Printf("lockservice: lost leadership of %q; campaigning again (the function returned: %v)", e.name, err)
+	}
+}
+
+func (e *Election) runTerm(ctx context.Context, lead func(context.Context, *Lease) error, o ElectionOptions) (wasLost bool, err error) {
+	leadership, err := e.campaign(ctx, o, Forever)
+	if err != nil {
+		return false, err
+	}
+	defer leadership.Release()
+	err = lead(leadership.Context(ctx), leadership)
+	cause := leadership.Check()
+	if errors.Is(cause, ErrClosed) {
+		return false, ErrClosed
+	}
+	return errors.Is(cause, ErrLeaseLost), err
+}
+
+func (e *Election) campaign(ctx context.Context, o ElectionOptions, wait time.Duration) (*Lease, error) {
+	body := omitZero(Object{"candidate": orDefault(o.Candidate, e.client.owner), "ttlMs": option("TTL", o.TTL), "priority": o.Priority})
+	body["value"] = o.Value
+	return e.client.leases.acquire(ctx, e.path("campaign"), body, wait)
+}
+
+// Proclaim changes the value that the leader publishes.
 func (e *Election) Proclaim(ctx context.Context, leadership *Lease, value any) error {
-	_, err := e.holding.use(ctx, leadership, http.MethodPost, e.path("proclaim"), Object{"value": value}, 0)
+	_, err := e.client.leases.sendAsHolder(ctx, leadership, http.MethodPost, e.path("proclaim"), Object{"value": value}, 0)
 	return err
 }
 
-// Resign gives leadership to the successor if it waits, and else to the candidate who waits first.
+// Resign gives up leadership. It passes to successor if that candidate is waiting, and otherwise to the first waiting candidate.
 func (e *Election) Resign(ctx context.Context, leadership *Lease, successor string) error {
-	_, err := e.holding.use(ctx, leadership, http.MethodPost, e.path("resign"), given(Object{"successor": successor}), 0)
+	_, err := e.client.leases.sendAsHolder(ctx, leadership, http.MethodPost, e.path("resign"), omitZero(Object{"successor": successor}), 0)
 	if err == nil {
-		e.holding.forget(leadership)
+		e.client.leases.forget(leadership)
 	}
 	return err
 }
 
-// State says who leads.
-func (e *Election) State(ctx context.Context) (ElectionState, error) {
-	return e.StateAfter(ctx, 0, 0)
+// Get returns the leader and the candidates.
+func (e *Election) Get(ctx context.Context) (ElectionState, error) {
+	return e.GetAfter(ctx, 0, 0)
 }
 
-// StateAfter waits for a leader of a later term than that one.
-func (e *Election) StateAfter(ctx context.Context, term int64, wait time.Duration) (ElectionState, error) {
-	return ask[ElectionState](ctx, e.holding.caller, e.get(wait, "after", number(term)))
+// GetAfter is like [Election.Get], but first waits for a leader of a later term.
+func (e *Election) GetAfter(ctx context.Context, term int64, wait time.Duration) (ElectionState, error) {
+	return sendJSON[ElectionState](ctx, e.client.requester, e.get(wait, "after", formatNonZero(term)))
 }
 
-// ForceRelease takes leadership away from whoever leads.
+// ForceRelease revokes the leader's lease. Stop the leader first, since it may not notice at once.
 func (e *Election) ForceRelease(ctx context.Context, reason string) error {
 	return e.remove(ctx, "reason", reason)
 }
 
-// Events hands what happens to the election to a function, until that fails or the context is done. The latter is no
-// error.
-func (e *Election) Events(ctx context.Context, handle func(Event) error) error {
-	return e.events(ctx, handle)
+// Watch calls handle with the election's state and then with each change. It reconnects through outages, and returns handle's first
+// error, or nil when the context ends.
+func (e *Election) Watch(ctx context.Context, handle func(Event) error) error {
+	return e.watch(ctx, handle)
 }
 
-// ElectionState is what everybody sees of an election.
+// ElectionState is the result of [Election.Get].
 type ElectionState struct {
 	Name string `json:"name"`
-	// Leader is nil if nobody leads.
+	// Leader is nil if there is no leader.
 	Leader *Leader `json:"leader"`
-	// Candidates are those who stand, in the order in which they will lead.
+	// Candidates are the waiting candidates, in the order in which they will lead.
 	Candidates []string `json:"candidates"`
 }
 
-// Leader is who leads.
+// Leader describes the current leader of an election.
 type Leader struct {
 	Candidate   string          `json:"candidate"`
 	Value       json.RawMessage `json:"value"`

@@ -1,7 +1,6 @@
 package lockservice
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,51 +10,55 @@ import (
 	"time"
 )
 
-// Errors that programs tell apart, with [errors.Is]. What the service refused is an [*Error] besides, which [errors.As]
-// finds.
+// Test for these errors with [errors.Is]. An error from the service is also an [*Error], which [errors.As] extracts.
 var (
-	// ErrLockHeld: others hold the lock.
+	// ErrLockHeld means that another client holds the lock.
 	ErrLockHeld = errors.New("the lock is held")
-	// ErrNoPermits: too few permits of the semaphore are free.
+	// ErrNoPermits means that the semaphore has too few free permits.
 	ErrNoPermits = errors.New("too few permits are free")
-	// ErrNotElected: somebody else leads.
-	ErrNotElected = errors.New("somebody else leads")
-	// ErrBarrierIncomplete: not all participants came in time.
+	// ErrNotElected means that another candidate is the leader.
+	ErrNotElected = errors.New("another candidate is the leader")
+	// ErrBarrierIncomplete means that not all participants arrived in time, or that the barrier was broken.
 	ErrBarrierIncomplete = errors.New("the barrier is incomplete")
-	// ErrTooFewMembers: the group has not got as many members as were waited for.
+	// ErrTooFewMembers means that the group did not reach the expected size in time.
 	ErrTooFewMembers = errors.New("the group has too few members")
-	// ErrNotLoaded: somebody else still computes the value.
-	ErrNotLoaded = errors.New("the value is not computed yet")
-	// ErrRateLimited: there is not enough left of the rate limit. [Error.RetryAfter] says when there is.
-	ErrRateLimited = errors.New("the rate limit is used up")
-	// ErrQueueFull: the queue takes no more messages.
+	// ErrNotLoaded means that another client is still computing the value.
+	ErrNotLoaded = errors.New("the value has not been computed yet")
+	// ErrRateLimited means that the rate limit is exhausted. [Error.RetryAfter] says when to try again.
+	ErrRateLimited = errors.New("the rate limit is exhausted")
+	// ErrQueueFull means that the queue has reached its maximum length.
 	ErrQueueFull = errors.New("the queue is full")
-	// ErrStaleToken: somebody with a later fencing token was here. Write nothing.
+	// ErrStaleToken means that a higher fencing token has already passed the fence. Do not write.
 	ErrStaleToken = errors.New("the fencing token is stale")
-	// ErrCounterOutOfRange: the counter would leave its bounds.
-	ErrCounterOutOfRange = errors.New("the counter would leave its bounds")
-	// ErrPreconditionFailed: it was changed since it was read.
-	ErrPreconditionFailed = errors.New("it was changed meanwhile")
-	// ErrNotFound: there is nothing of that name.
+	// ErrCounterOutOfRange means that the counter is, or would be, outside the given bounds.
+	ErrCounterOutOfRange = errors.New("the counter is out of range")
+	// ErrPreconditionFailed means that the value has changed since it was read.
+	ErrPreconditionFailed = errors.New("the precondition failed")
+	// ErrNotFound means that the resource or message does not exist.
 	ErrNotFound = errors.New("not found")
-	// ErrUnauthorized: the key is missing or wrong.
-	ErrUnauthorized = errors.New("the key is missing or wrong")
-	// ErrForbidden: the key does not allow this.
-	ErrForbidden = errors.New("the key does not allow this")
-	// ErrLeaseLost: what was held may belong to somebody else by now. Stop, and write nothing more.
-	ErrLeaseLost = errors.New("the lease is lost: others may have what it was for")
-	// ErrOutcomeUnknown: a change was sent, and no answer came until the deadline. Perhaps it was made.
+	// ErrUnauthorized means that the API key is missing or invalid.
+	ErrUnauthorized = errors.New("the API key is missing or invalid")
+	// ErrForbidden means that the API key does not permit the operation.
+	ErrForbidden = errors.New("the API key does not permit this operation")
+	// ErrLeaseLost means that the lease has expired or was revoked, and another client may hold the resource. Stop the work.
+	ErrLeaseLost = errors.New("the lease has expired or was revoked")
+	// ErrReleased means that this process has released the lease.
+	ErrReleased = errors.New("the lease was released")
+	// ErrClosed means that [Client.Close] was called.
+	ErrClosed = errors.New("the client is closed")
+	// ErrOutcomeUnknown means that a write may have reached the service, but no retry got a definite response.
 	ErrOutcomeUnknown = errors.New("the outcome is unknown")
-	// ErrUnavailable: the service was away until the deadline. Nothing was changed.
+	// ErrUnavailable means that the service was unreachable or unavailable until the retries ended. The call changed nothing.
 	ErrUnavailable = errors.New("the service is unavailable")
 )
 
 const (
 	codeUnreachable    = "unreachable"
 	codeOutcomeUnknown = "outcome-unknown"
+	codeInProgress     = "idempotency-in-progress"
 )
 
-var errorOf = map[string]error{
+var errorsByCode = map[string]error{
 	"lock-held":            ErrLockHeld,
 	"conversion-conflict":  ErrLockHeld,
 	"no-permits":           ErrNoPermits,
@@ -79,16 +82,17 @@ var errorOf = map[string]error{
 	"draining":             ErrUnavailable,
 }
 
-// An Error is what the service answered to a request that it refused, or what the client says if no answer came.
+// An Error reports that the service rejected a request or did not respond.
 type Error struct {
-	// Code says what it is, in a word that does not change.
+	// Code is a stable error code, such as "lock-held".
 	Code string
-	// Status is that of HTTP, or 0 if there was no answer.
+	// Status is the HTTP status, or 0 if there was no response.
 	Status int
+	// Detail is a message for people.
 	Detail string
-	// RetryAfter says when another try makes sense, if the service knows.
+	// RetryAfter is how long to wait before a retry, or 0 if the service did not say.
 	RetryAfter time.Duration
-	// Problem is all that the service said: the holders of a lock, for instance.
+	// Problem has the RFC 9457 problem details, such as the holders of a lock. Lease ids are removed.
 	Problem json.RawMessage
 }
 
@@ -96,9 +100,9 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("lockservice: %s (%s)", e.Detail, e.Code)
 }
 
-// Unwrap returns the error that [errors.Is] compares with.
+// Unwrap returns the sentinel error for the code, such as [ErrLockHeld], or nil if there is none.
 func (e *Error) Unwrap() error {
-	if known := errorOf[e.Code]; known != nil {
+	if known := errorsByCode[e.Code]; known != nil {
 		return known
 	}
 	if e.Status >= http.StatusBadGateway {
@@ -107,39 +111,51 @@ func (e *Error) Unwrap() error {
 	return nil
 }
 
-// passes says whether another try may succeed. RetryTooMany is the setting of the client.
-func (e *Error) passes(retryTooMany bool) bool {
+// isTransient reports whether the service is unavailable or overloaded, so that the same request may succeed later.
+func (e *Error) isTransient() bool {
 	switch e.Status {
 	case 0, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return true
 	case http.StatusTooManyRequests:
-		return retryTooMany
+		return e.Code != "rate-limited"
 	default:
-		return e.Code == "idempotency-in-progress" || e.Code == codeOutcomeUnknown
+		return e.Code == codeInProgress || e.Code == codeOutcomeUnknown
 	}
 }
 
-// goesOn is for what has more time than one call: it says whether to try again after an error, and waits until then.
-func goesOn(ctx context.Context, err error) bool {
-	var problem *Error
-	return errors.As(err, &problem) && problem.passes(true) && sleep(ctx, longer(problem.RetryAfter, longPause)) == nil
+// isWaitTimeout reports whether a call failed only because one round of a longer wait was too short.
+func (e *Error) isWaitTimeout(waitedInFull bool, remaining time.Duration) bool {
+	switch e.Code {
+	case "lock-held", "no-permits", "not-elected", "not-loaded", "too-few-members":
+		return true
+	case "rate-limited":
+		return e.RetryAfter > 0 && e.RetryAfter < remaining
+	case "barrier-incomplete", "counter-out-of-range", "not-found":
+		// Before the end of the wait, these mean something else, for example that the barrier was broken.
+		return waitedInFull
+	default:
+		return false
+	}
 }
 
-// refusal reads the answer to a request that was refused. What stands between client and service answers in its own
-// way, and says in a header only when to come again.
-func refusal(response *http.Response, body []byte) *Error {
+// parseProblem reads an error response. One from a proxy has no problem details, but may have a Retry-After header.
+func parseProblem(response *http.Response, body []byte) *Error {
+	status := response.StatusCode
+	result := &Error{Code: fmt.Sprintf("http-%d", status), Status: status, Detail: "the response had status " + response.Status}
 	var problem struct {
 		Code, Detail string
 		RetryAfterMs int64
 	}
+	var fields map[string]json.RawMessage
 	isProblem := strings.HasPrefix(response.Header.Get("Content-Type"), "application/problem+json")
-	if !isProblem || json.Unmarshal(body, &problem) != nil {
-		problem.Code, problem.Detail = fmt.Sprintf("http-%d", response.StatusCode), "the answer was "+response.Status
-		body = nil
+	if isProblem && json.Unmarshal(body, &problem) == nil && json.Unmarshal(body, &fields) == nil {
+		result.Code, result.Detail, result.RetryAfter = problem.Code, problem.Detail, milliseconds(problem.RetryAfterMs)
+		// This field contains lease ids, and errors end up in logs.
+		delete(fields, "lost")
+		result.Problem, _ = json.Marshal(fields)
 	}
-	after := milliseconds(problem.RetryAfterMs)
-	if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil && after == 0 {
-		after = time.Duration(seconds) * time.Second
+	if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil && result.RetryAfter == 0 {
+		result.RetryAfter = time.Duration(seconds) * time.Second
 	}
-	return &Error{problem.Code, response.StatusCode, problem.Detail, after, body}
+	return result
 }

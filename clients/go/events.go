@@ -10,66 +10,77 @@ import (
 	"time"
 )
 
-// The service says something every 15 s.
-const longestSilence = 45 * time.Second
+// The service sends a heartbeat on event streams every 15 s.
+const streamIdleTimeout = 45 * time.Second
 
-// An Event is what happened to something.
+// An Event is a change of a watched resource.
 type Event struct {
-	// Type is a word such as acquired. The first one is resync, which may also come later: then some events may have
-	// been missed.
+	// Type names the change, such as "acquired". The type "resync" comes first, and again whenever events may have been missed.
 	Type string
-	// Data has the members that the HTTP interface names; for resync it is the whole state.
+	// Data is the JSON that the HTTP API documents for the type. For "resync" it is the resource's whole state.
 	Data json.RawMessage
 }
 
-// follow hands events to a function, over all interruptions, until that fails or the context is done. The latter is no
-// error.
-func (c *caller) follow(ctx context.Context, path string, handle func(Event) error) error {
-	last := ""
-	for {
-		err := c.stream(ctx, get(path, 0).with("Accept", "text/event-stream").with("Last-Event-ID", last), func(event Event, id string) error {
-			last = id
-			return handle(event)
-		})
-		if err == nil {
-			// The connection ended. The next one goes on where it was.
-			_ = sleep(ctx, longPause)
-		} else if !goesOn(ctx, err) && ctx.Err() == nil {
-			return err
+// watch calls handle for each event and reconnects through outages, until handle fails or the context ends.
+func (r *requester) watch(ctx context.Context, path string, handle func(Event) error) error {
+	return r.runLoop(ctx, func(ctx context.Context) error {
+		lastID := ""
+		for {
+			// The handler's error is kept apart, because it must end the watch even if it is a transient error of another call.
+			var handlerErr error
+			call := get(path, 0).with("Accept", "text/event-stream").with("Last-Event-ID", lastID)
+			err := r.stream(ctx, call, func(event Event, id string) bool {
+				lastID = orDefault(id, lastID)
+				handlerErr = handle(event)
+				return handlerErr == nil
+			})
+			if handlerErr != nil {
+				return handlerErr
+			}
+			if err == nil {
+				err = sleep(ctx, maxBackoff)
+			} else {
+				err = r.backOff(ctx, path, err)
+			}
+			if err != nil {
+				return err
+			}
 		}
-		if ctx.Err() != nil {
-			return nil
-		}
-	}
+	})
 }
 
-// stream reads events until the connection ends.
-func (c *caller) stream(ctx context.Context, call call, handle func(event Event, id string) error) error {
-	listening, cancel := context.WithCancel(ctx)
-	defer cancel()
-	silence := time.AfterFunc(answerTime, cancel)
-	defer silence.Stop()
-	address := c.address(0)
-	response, err := c.open(listening, address, call)
-	if err != nil {
-		if ctx.Err() == nil {
-			c.leave(address)
+// stream reads events until the service closes the connection or handle returns false.
+func (r *requester) stream(ctx context.Context, call call, handle func(event Event, id string) bool) error {
+	a := newAttempt(ctx, r.attemptTimeout, r.attemptTimeout)
+	defer a.end()
+	baseURL := r.baseURL(0)
+	fail := func(problem *Error) error {
+		if ctx.Err() != nil {
+			return ctx.Err()
 		}
-		return unreachable(address, err)
+		if problem.isTransient() {
+			r.failOver(baseURL)
+		}
+		return problem
+	}
+	response, err := r.open(a, baseURL, call, r.attemptTimeout)
+	if err != nil {
+		return fail(a.unreachable(baseURL, err))
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
 		body, _ := io.ReadAll(response.Body)
-		_, err := c.read(address, response, answer{status: response.StatusCode, body: body})
-		return err
+		return fail(parseProblem(response, body))
 	}
 	var event Event
 	var id string
-	for lines := bufio.NewReader(response.Body); ; {
-		silence.Reset(longestSilence)
+	for lines := bufio.NewReader(a.track(response.Body, streamIdleTimeout)); ; {
 		line, err := lines.ReadBytes('\n')
-		if err != nil {
+		if err == io.EOF {
 			return nil
+		}
+		if err != nil {
+			return fail(a.unreachable(baseURL, err))
 		}
 		name, value, _ := bytes.Cut(bytes.TrimSpace(line), []byte(": "))
 		switch string(name) {
@@ -81,9 +92,10 @@ func (c *caller) stream(ctx context.Context, call call, handle func(event Event,
 			event.Data = value
 		case "":
 			if event.Data != nil {
-				silence.Stop()
-				if err := handle(event, id); err != nil {
-					return err
+				// Time spent in the handler is not inactivity of the connection.
+				a.timer.Stop()
+				if !handle(event, id) {
+					return nil
 				}
 				event = Event{}
 			}

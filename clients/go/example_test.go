@@ -11,7 +11,7 @@ import (
 
 func ExampleLock_Acquire() {
 	ctx := context.Background()
-	client, err := lockservice.New(nil)
+	client, err := lockservice.New()
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -31,7 +31,7 @@ func ExampleLock_Acquire() {
 		fmt.Println(step)
 	}
 
-	_, err = client.Lock("nightly").Acquire(ctx, nil)
+	_, err = client.Lock("nightly").TryAcquire(ctx)
 	fmt.Println(errors.Is(err, lockservice.ErrLockHeld))
 	// Output:
 	// extract
@@ -40,7 +40,7 @@ func ExampleLock_Acquire() {
 }
 
 func ExampleOnce_Get() {
-	client, err := lockservice.New(nil)
+	client, err := lockservice.New()
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -50,13 +50,13 @@ func ExampleOnce_Get() {
 	var rates map[string]float64
 	err = client.Once("exchange-rates").Get(context.Background(), &rates, func(context.Context) (any, error) {
 		return map[string]float64{"EUR": 1.17}, nil
-	}, nil)
+	})
 	fmt.Println(rates["EUR"], err)
 	// Output: 1.17 <nil>
 }
 
 func ExampleClient_Transact() {
-	client, err := lockservice.New(nil)
+	client, err := lockservice.New()
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -77,8 +77,8 @@ func ExampleFakeLease() {
 	lease, lose := lockservice.FakeLease(7)
 	fmt.Println(lease.FencingToken(), lease.Check())
 	lose()
-	fmt.Println(lease.Context(context.Background()).Err())
+	fmt.Println(lockservice.Cause(lease.Context(context.Background())))
 	// Output:
 	// 7 <nil>
-	// context canceled
+	// the lease has expired or was revoked
 }

@@ -14,41 +14,27 @@ import (
 	"lockservice"
 )
 
-const (
-	holderLock = "LOCKSERVICE_TEST_HOLDER"
-	clockOnly  = "clock"
-)
-
-// isHolder says whether this process is one that a test freezes, or puts to sleep.
-func isHolder() bool {
-	return os.Getenv(holderLock) != ""
-}
-
-// hold takes a lock, and when there is a line on standard input it says whether the lock is still held.
-func hold() int {
-	if os.Getenv(holderLock) == clockOnly {
-		fmt.Println(int64(lockservice.Now()))
-		return 0
-	}
-	client, err := lockservice.New(nil)
+// runPausedChild acquires a lock, waits for a line on standard input, and prints whether the lease is lost.
+func runPausedChild() error {
+	lease, err := connect().Lock("frozen").Acquire(ctx, &lockservice.LockOptions{TTL: 5 * time.Second})
 	if err != nil {
-		return 1
-	}
-	lease, err := client.Lock(os.Getenv(holderLock)).Acquire(context.Background(), &lockservice.LockOptions{TTL: 5 * time.Second})
-	if err != nil {
-		return 1
+		return err
 	}
 	fmt.Println("held")
 	_, _ = bufio.NewReader(os.Stdin).ReadString('\n')
-	fmt.Println(errors.Is(lease.Context(context.Background()).Err(), context.Canceled), errors.Is(lease.Check(), lockservice.ErrLeaseLost))
-	return 0
+	fmt.Println(errors.Is(lease.Context(ctx).Err(), context.Canceled), errors.Is(lease.Check(), lockservice.ErrLeaseLost))
+	return nil
 }
 
-func TestAHolderThatWasFrozenForLongerThanItsLeaseKnowsThatItIsLost(t *testing.T) {
+func runClockChild() error {
+	return errorOf(fmt.Println(int64(lockservice.Now())))
+}
+
+func TestHolderPausedBeyondTTLSeesLeaseAsLost(t *testing.T) {
 	t.Parallel()
 	holder := exec.Command(os.Args[0])
-	holder.Env = append(os.Environ(), holderLock+"=frozen")
-	// In a session of its own. Otherwise a stopped process gets SIGHUP when the parent of its group ends.
+	holder.Env = append(os.Environ(), childMode+"=paused")
+	// A separate session keeps the stopped process from getting SIGHUP when the parent of its process group exits.
 	holder.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	input, output := must(holder.StdinPipe())(t), must(holder.StdoutPipe())(t)
 	if err := holder.Start(); err != nil {
@@ -60,21 +46,21 @@ func TestAHolderThatWasFrozenForLongerThanItsLeaseKnowsThatItIsLost(t *testing.T
 		t.Fatal(line)
 	}
 	_ = holder.Process.Signal(syscall.SIGSTOP)
-	lease := must(client.Lock("frozen").Acquire(ctx, &lockservice.LockOptions{Wait: patience}))(t)
+	lease := must(client.Lock("frozen").Acquire(ctx, &lockservice.LockOptions{Wait: timeout}))(t)
 	defer lease.Release()
 	fmt.Fprintln(input)
 	_ = holder.Process.Signal(syscall.SIGCONT)
 	if line := must(lines.ReadString('\n'))(t); line != "true true\n" {
-		t.Fatalf("The holder that slept says: %s", line)
+		t.Fatalf("The paused holder printed: %s", line)
 	}
 }
 
-// In a time namespace in which the machine has slept for a day since it was started.
-func TestTheClockOfLeasesGoesOnWhileTheMachineSleeps(t *testing.T) {
+// The child process runs in a time namespace in which the machine has been suspended for a day.
+func TestLeaseClockIncludesSuspendedTime(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	sleeper := exec.Command("unshare", "--time", "--boottime", fmt.Sprint(day.Seconds()), os.Args[0])
-	sleeper.Env = append(os.Environ(), holderLock+"="+clockOnly)
+	sleeper.Env = append(os.Environ(), childMode+"=clock")
 	before := lockservice.Now()
 	printed, err := sleeper.Output()
 	if err != nil {
@@ -86,82 +72,82 @@ func TestTheClockOfLeasesGoesOnWhileTheMachineSleeps(t *testing.T) {
 	}
 }
 
-func TestWhatWasDoneIsNotDoneAgainWhenItsAnswersAreLost(t *testing.T) {
+func TestWriteIsAppliedOnceWhenResponsesAreLost(t *testing.T) {
 	t.Parallel()
 	proxy := newProxy(t)
-	far := connect(proxy.URL)
+	proxied := connect(proxy.URL)
 	proxy.set(2, 0)
-	if value := must(far.Counter("lost-answer").Increment(ctx, 1, nil))(t); value != 1 {
-		t.Errorf("The counter has %d.", value)
+	if value := must(proxied.Counter("lost-response").Increment(ctx, 1))(t); value != 1 {
+		t.Errorf("The counter is %d.", value)
 	}
-	if keys := proxy.asked(); len(keys) != 3 || keys[0] == "" || keys[0] != keys[1] || keys[1] != keys[2] {
+	if keys := proxy.received(); len(keys) != 3 || keys[0] == "" || keys[0] != keys[1] || keys[1] != keys[2] {
 		t.Errorf("The keys were %v.", keys)
 	}
 	proxy.set(2, 0)
-	lease := must(far.Lock("lost-answer").Acquire(ctx, nil))(t)
-	if state := must(client.Lock("lost-answer").State(ctx))(t); state.Holders[0].FencingToken != lease.FencingToken() {
+	lease := must(proxied.Lock("lost-response").Acquire(ctx))(t)
+	if state := must(client.Lock("lost-response").Get(ctx))(t); state.Holders[0].FencingToken != lease.FencingToken() {
 		t.Errorf("Held by %+v.", state.Holders)
 	}
-	far.Close()
+	proxied.Close()
 }
 
-func TestALeaseIsCountedFromTheSending(t *testing.T) {
+func TestLeaseIsCountedFromRequestNotResponse(t *testing.T) {
 	t.Parallel()
 	proxy := newProxy(t)
-	far := connect(proxy.URL)
-	defer far.Close()
+	proxied := connect(proxy.URL)
+	defer proxied.Close()
 	proxy.set(0, 1500*time.Millisecond)
-	lease := must(far.Lock("late-answer").Acquire(ctx, &lockservice.LockOptions{TTL: time.Minute}))(t)
+	lease := must(proxied.Lock("late-response").Acquire(ctx, &lockservice.LockOptions{TTL: time.Minute}))(t)
 	proxy.set(0, 0)
 	if left := lease.Remaining(); left > 58600*time.Millisecond {
-		t.Errorf("%v are left.", left)
+		t.Errorf("%v remain.", left)
 	}
 }
 
-func TestALeaseThatIsNearlyOverWhenItsAnswerComesIsAskedForAnew(t *testing.T) {
+func TestLeaseAlmostExpiredOnArrivalIsAcquiredAgain(t *testing.T) {
 	t.Parallel()
 	proxy := newProxy(t)
-	far := connect(proxy.URL)
-	defer far.Close()
+	proxied := connect(proxy.URL)
+	defer proxied.Close()
 	proxy.set(0, 2500*time.Millisecond)
 	time.AfterFunc(2600*time.Millisecond, func() { proxy.set(0, 0) })
-	lease := must(far.Lock("too-late").Acquire(ctx, &lockservice.LockOptions{TTL: 3 * time.Second}))(t)
+	lease := must(proxied.Lock("too-late").Acquire(ctx, &lockservice.LockOptions{TTL: 3 * time.Second}))(t)
 	if err := lease.Check(); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestALockThatIsGrantedToACallerWhoHasLeftIsGivenBack(t *testing.T) {
+func TestLockGrantedAsCallerCancelsIsReleased(t *testing.T) {
 	t.Parallel()
 	proxy := newProxy(t)
-	far := connect(proxy.URL)
-	defer far.Close()
+	proxied := connect(proxy.URL)
+	defer proxied.Close()
 	proxy.set(0, time.Hour)
 	leaving, leave := context.WithCancel(ctx)
 	result := make(chan error)
 	go func() {
-		_, err := far.Lock("left").Acquire(leaving, &lockservice.LockOptions{TTL: time.Hour})
+		_, err := proxied.Lock("left").Acquire(leaving, &lockservice.LockOptions{TTL: time.Hour})
 		result <- err
 	}()
 	lock := client.Lock("left")
-	eventually(t, "the lock is granted", func() bool { return must(lock.State(ctx))(t).Held })
+	eventually(t, "the lock is granted", func() bool { return must(lock.Get(ctx))(t).Held })
 	leave()
 	if err := <-result; !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 	proxy.set(0, 0)
-	must(lock.Acquire(ctx, &lockservice.LockOptions{Wait: patience}))(t).Release()
+	must(lock.Acquire(ctx, &lockservice.LockOptions{Wait: timeout}))(t).Release()
 }
 
-func TestWhenAnInstanceHangsLeasesAreRenewedByTheNextOne(t *testing.T) {
+func TestRenewalsFailOverWhenInstanceHangs(t *testing.T) {
 	t.Parallel()
 	proxy := newProxy(t)
-	far := connect(proxy.URL, service.URL)
-	defer far.Close()
+	proxied := connect(proxy.URL, service.URL)
+	defer proxied.Close()
 	start := time.Now()
-	lease := must(far.Lock("hanging").Acquire(ctx, &lockservice.LockOptions{TTL: 12 * time.Second}))(t)
+	lease := must(proxied.Lock("hanging").Acquire(ctx, &lockservice.LockOptions{TTL: 12 * time.Second}))(t)
 	proxy.set(0, time.Hour)
-	eventually(t, "the lease would have ended without renewals", func() bool {
+	eventually(t, "the first TTL has elapsed", func() bool {
 		if err := lease.Check(); err != nil {
 			t.Fatal(err)
 		}
@@ -169,22 +155,22 @@ func TestWhenAnInstanceHangsLeasesAreRenewedByTheNextOne(t *testing.T) {
 	})
 }
 
-func TestAServiceThatIsAwayIsTold(t *testing.T) {
+func TestRefusedConnectionIsUnavailableForReadsAndWrites(t *testing.T) {
 	t.Parallel()
-	away := must(lockservice.New(&lockservice.Options{URLs: []string{deadAddress(t)}, RetryTimeout: 100 * time.Millisecond}))(t)
-	if _, err := away.Lock("away").State(ctx); !errors.Is(err, lockservice.ErrUnavailable) {
+	unreachable := must(lockservice.New(&lockservice.Options{URLs: []string{deadAddress(t)}, RetryTimeout: 100 * time.Millisecond}))(t)
+	if _, err := unreachable.Lock("away").Get(ctx); !errors.Is(err, lockservice.ErrUnavailable) {
 		t.Error(err)
 	}
-	if _, err := away.Counter("away").Increment(ctx, 1, nil); !errors.Is(err, lockservice.ErrOutcomeUnknown) {
+	if _, err := unreachable.Counter("away").Increment(ctx, 1); !errors.Is(err, lockservice.ErrUnavailable) {
 		t.Error(err)
 	}
 }
 
-// Not beside others: it kills the service.
-func TestALockOutlivesACrashOfTheServiceAndSoDoesTheWaitForIt(t *testing.T) {
-	near := connect(deadAddress(t), service.URL)
-	defer near.Close()
-	lock := near.Lock("crash")
+// This test kills the service, so it cannot run in parallel with the others.
+func TestHolderAndWaiterSurviveServiceCrash(t *testing.T) {
+	failingOver := connect(deadAddress(t), service.URL)
+	defer failingOver.Close()
+	lock := failingOver.Lock("crash")
 	lease := must(lock.Acquire(ctx, &lockservice.LockOptions{TTL: 5 * time.Minute}))(t)
 	next := make(chan int64)
 	go func() {
@@ -196,18 +182,18 @@ func TestALockOutlivesACrashOfTheServiceAndSoDoesTheWaitForIt(t *testing.T) {
 		}
 		next <- lease.FencingToken()
 	}()
-	eventually(t, "somebody waits", func() bool { return must(lock.State(ctx))(t).QueueLength == 1 })
+	eventually(t, "the waiter is queued", func() bool { return must(lock.Get(ctx))(t).QueueLength == 1 })
 	service.Kill()
 	counted := make(chan int64)
 	go func() {
-		value, _ := near.Counter("crash").Increment(ctx, 1, nil)
+		value, _ := failingOver.Counter("crash").Increment(ctx, 1, nil)
 		counted <- value
 	}()
 	if err := service.Restart(); err != nil {
 		t.Fatal(err)
 	}
 	if value := <-counted; value != 1 {
-		t.Errorf("The counter has %d.", value)
+		t.Errorf("The counter is %d.", value)
 	}
 	if err := lease.Check(); err != nil {
 		t.Error(err)

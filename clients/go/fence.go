@@ -2,38 +2,37 @@ package lockservice
 
 import "context"
 
-// A Fence keeps out whoever comes late, for a resource that cannot remember the highest fencing token itself.
-type Fence struct{ named }
+// A Fence tracks the highest fencing token for a resource that cannot compare tokens itself.
+type Fence struct{ resource }
 
-// Fence returns the fence of that resource.
-func (c *Client) Fence(resource string) *Fence {
-	return &Fence{named{c.holding, "fences", resource}}
+// Fence returns a handle for the fence of the named resource.
+func (c *Client) Fence(name string) *Fence {
+	return &Fence{resource{c, "fences", name}}
 }
 
-// Fences returns the fences of the resources whose names begin with the prefix.
+// Fences lists the fences whose names start with the prefix.
 func (c *Client) Fences(ctx context.Context, prefix string) ([]FenceState, error) {
-	return list[FenceState](ctx, c.holding.caller, "/v1/fences", "prefix", prefix)
+	return list[FenceState](ctx, c.requester, "/v1/fences", "prefix", prefix)
 }
 
-// Pass is to be called right before each write. It fails with [ErrStaleToken] if a later holder was here: write
-// nothing.
+// Pass records the token. Call it right before each write, and do not write if it fails with [ErrStaleToken].
 func (f *Fence) Pass(ctx context.Context, fencingToken int64) (FenceState, error) {
-	return ask[FenceState](ctx, f.holding.caller, f.post("pass", Object{"fencingToken": fencingToken}, 0))
+	return sendJSON[FenceState](ctx, f.client.requester, f.post("pass", Object{"fencingToken": fencingToken}, 0))
 }
 
-// State returns the highest token that ever passed.
-func (f *Fence) State(ctx context.Context) (FenceState, error) {
-	return ask[FenceState](ctx, f.holding.caller, f.get(0))
+// Get returns the highest token that has passed.
+func (f *Fence) Get(ctx context.Context) (FenceState, error) {
+	return sendJSON[FenceState](ctx, f.client.requester, f.get(0))
 }
 
-// Remove forgets the fence, when the resource is gone.
+// Remove deletes the fence, after which any token passes again.
 func (f *Fence) Remove(ctx context.Context) error {
 	return f.remove(ctx)
 }
 
-// FenceState is what a fence remembers.
+// FenceState is the result of [Fence.Get].
 type FenceState struct {
 	Resource string `json:"resource"`
-	// Highest is the highest token that ever passed. Lower ones do not pass any more.
+	// Highest is the highest token that has passed. Lower tokens are rejected.
 	Highest int64 `json:"highest"`
 }

@@ -7,117 +7,113 @@ import (
 	"time"
 )
 
-// A Group says who is there, and who of them does which part of the work.
-type Group struct {
-	named
-	owner string
-}
+// A Group tracks its members and assigns partitions of work to them.
+type Group struct{ resource }
 
-// Group returns the group of that name.
+// Group returns a handle for the named group.
 func (c *Client) Group(name string) *Group {
-	return &Group{named{c.holding, "groups", name}, c.owner}
+	return &Group{resource{c, "groups", name}}
 }
 
-// Groups returns the groups that have members and whose names begin with the prefix.
+// Groups lists the groups that have members and whose names start with the prefix.
 func (c *Client) Groups(ctx context.Context, prefix string) ([]GroupState, error) {
-	return list[GroupState](ctx, c.holding.caller, "/v1/groups", "prefix", prefix)
+	return list[GroupState](ctx, c.requester, "/v1/groups", "prefix", prefix)
 }
 
-// GroupOptions say who joins.
+// GroupOptions configures [Group.Join].
 type GroupOptions struct {
-	// Member is its name. Default: the owner of the client's options.
+	// Member is this member's name. Default: the client's owner.
 	Member string
-	// Data is what everybody sees of the member, its address for instance.
+	// Data is published as JSON, for example the member's address.
 	Data any
-	// Weight says how much of the work the member gets, compared with others. Default: 1.
+	// Weight is the member's share of the partitions, relative to the other members. Default: 1.
 	Weight int
-	// TTL is how long the lease lasts if this process dies. Default: 30 s.
+	// TTL is how long the lease lasts without renewal, for example if this process dies. Default: 30 s.
 	TTL time.Duration
 }
 
-// Join becomes a member until the lease is released. Who joins again under its name takes the place of its former self.
-func (g *Group) Join(ctx context.Context, options *GroupOptions) (*Lease, error) {
-	o := valueOf(options)
-	body := given(Object{"member": either(o.Member, g.owner), "weight": o.Weight, "ttlMs": o.TTL})
+// Join joins the group until the lease is released. Joining with the name of an existing member replaces that member.
+func (g *Group) Join(ctx context.Context, options ...*GroupOptions) (*Lease, error) {
+	o := optionsOf(options)
+	body := omitZero(Object{"member": orDefault(o.Member, g.client.owner), "weight": o.Weight, "ttlMs": option("TTL", o.TTL)})
 	body["data"] = o.Data
-	return g.holding.acquire(ctx, g.path("join"), body, noQueue, nil)
+	return g.client.leases.acquire(ctx, g.path("join"), body, 0)
 }
 
-// State says who is there.
-func (g *Group) State(ctx context.Context) (GroupState, error) {
-	return g.StateAfter(ctx, 0, 0)
+// Get returns the members.
+func (g *Group) Get(ctx context.Context) (GroupState, error) {
+	return g.GetAfter(ctx, 0, 0)
 }
 
-// StateAfter waits for a later generation than that one.
-func (g *Group) StateAfter(ctx context.Context, generation int64, wait time.Duration) (GroupState, error) {
-	return ask[GroupState](ctx, g.holding.caller, g.get(wait, "after", number(generation)))
+// GetAfter is like [Group.Get], but first waits for a later generation.
+func (g *Group) GetAfter(ctx context.Context, generation int64, wait time.Duration) (GroupState, error) {
+	return sendJSON[GroupState](ctx, g.client.requester, g.get(wait, "after", formatNonZero(generation)))
 }
 
-// WaitForMembers waits until so many are there. It fails with [ErrTooFewMembers] if they do not come in time.
+// WaitForMembers waits until the group has at least that many members. It fails with [ErrTooFewMembers] if the wait elapses first.
 func (g *Group) WaitForMembers(ctx context.Context, members int, wait time.Duration) (GroupState, error) {
-	return ask[GroupState](ctx, g.holding.caller, g.get(wait, "members", number(int64(members))))
+	return sendJSON[GroupState](ctx, g.client.requester, g.get(wait, "members", formatNonZero(int64(members))))
 }
 
-// ForceRelease ends the membership of somebody, whose work goes to the others.
+// ForceRelease revokes a member's lease, and its partitions are reassigned. Stop the member first.
 func (g *Group) ForceRelease(ctx context.Context, member, reason string) error {
 	return g.remove(ctx, "member", member, "reason", reason)
 }
 
-// Events hands what happens to the group to a function, until that fails or the context is done. The latter is no
-// error.
-func (g *Group) Events(ctx context.Context, handle func(Event) error) error {
-	return g.events(ctx, handle)
+// Watch calls handle with the group's state and then with each change. It reconnects through outages, and returns handle's first error,
+// or nil when the context ends.
+func (g *Group) Watch(ctx context.Context, handle func(Event) error) error {
+	return g.watch(ctx, handle)
 }
 
-// AssignmentOptions say what the member knows.
+// AssignmentOptions configures [Group.Assignment].
 type AssignmentOptions struct {
-	// Released is what the last answer had in Revoked, as soon as the member has stopped working on it.
+	// Released lists the revoked partitions of the previous assignment that the member has stopped working on.
 	Released []Partition
-	// After is the generation of the last answer: with Wait, a later one is waited for.
+	// After is the generation of the previous assignment. The call waits up to Wait for a later one.
 	After int64
 	Wait  time.Duration
 }
 
-// Assignment returns the share of the work of the member with that lease. All members divide the work into as many
-// partitions.
-func (g *Group) Assignment(ctx context.Context, membership *Lease, partitions int, options *AssignmentOptions) (Assignment, error) {
-	o := valueOf(options)
-	body := given(Object{"partitions": partitions, "released": o.Released, "after": o.After, "waitMs": o.Wait})
+// Assignment returns the member's partitions. All members must pass the same total number of partitions.
+func (g *Group) Assignment(ctx context.Context, membership *Lease, partitions int, options ...*AssignmentOptions) (Assignment, error) {
+	o := optionsOf(options)
+	body := omitZero(Object{"partitions": partitions, "released": o.Released, "after": o.After})
 	var assignment Assignment
-	given, err := g.holding.use(ctx, membership, http.MethodPost, g.path("assignment"), body, o.Wait)
+	result, err := g.client.leases.sendAsHolder(ctx, membership, http.MethodPost, g.path("assignment"), body, o.Wait)
 	if err == nil {
-		err = given.into(&assignment)
+		err = result.decode(&assignment)
 	}
 	return assignment, err
 }
 
-// An Assignment is a member's share of the work.
+// An Assignment is one member's share of the partitions.
 type Assignment struct {
 	Generation int64 `json:"generation"`
 	Partitions int   `json:"partitions"`
-	// Assigned is what to work on, for as long as the membership is held.
+	// Assigned lists the partitions to work on while the membership is held.
 	Assigned []Partition `json:"assigned"`
-	// Revoked is what to stop working on, and then to give back with the next call. Nobody else gets it before.
+	// Revoked lists the partitions to stop working on. They are reassigned only after the member reports them as released.
 	Revoked []Partition `json:"revoked"`
-	// SyncAfterMs is within what time to ask again.
+	// SyncAfterMs is the maximum time until the member should call again.
 	SyncAfterMs int64 `json:"syncAfterMs"`
 }
 
-// A Partition is a part of the work.
+// A Partition is one unit of a group's work.
 type Partition struct {
 	Partition    int   `json:"partition"`
 	FencingToken int64 `json:"fencingToken"`
 }
 
-// GroupState is what everybody sees of a group.
+// GroupState is the result of [Group.Get].
 type GroupState struct {
 	Name string `json:"name"`
-	// Generation rises with every change of the members.
+	// Generation increases with every change of membership.
 	Generation int64    `json:"generation"`
 	Members    []Member `json:"members"`
 }
 
-// Member is who is in a group.
+// Member describes a member of a group.
 type Member struct {
 	Member      string          `json:"member"`
 	Data        json.RawMessage `json:"data"`

@@ -2,115 +2,152 @@ package lockservice
 
 import (
 	"context"
-	"math"
+	"fmt"
 	"sync"
 	"time"
 )
 
-// A Lease is what is held: a lock, permits, leadership, a membership. It renews itself until it is released, or until
-// the process ends.
+// A Lease is a held lock, semaphore permit, leadership or group membership. The client renews it in the background until it is released.
+// It is safe for concurrent use.
 //
-// It counts as lost a fifth of its time before anybody else can have what it is for, however the service, the network
-// or this process fail. That is counted from the moment in which the request was sent that granted or renewed it, on a
-// clock that goes on while the machine sleeps. What is lost stays lost.
+// A lease is lost when it is revoked, or when no renewal succeeds for four fifths of its TTL. The last fifth is the time for the work to
+// stop. The TTL is counted from when the request that granted or renewed the lease was sent, on a clock that keeps running while the
+// machine is suspended. A lost lease stays lost, even if a late renewal succeeds.
 type Lease struct {
-	id      string
+	id      Secret
 	members []string
 	ttl     time.Duration
-	release func(*Lease)
+	// manager is nil for fake leases and for the leases of messages.
+	manager *leaseManager
 
-	mu         sync.Mutex
-	token      int64
-	end        time.Duration
-	isOver     bool
+	mu     sync.Mutex
+	token  int64
+	expiry time.Duration
+	// cause is nil while the lease is held, and then ErrLeaseLost, ErrReleased or ErrClosed.
+	cause error
+	// isReleased is set once the service has been asked to release the lease, which is also done after a loss.
 	isReleased bool
-	// work has what ends the contexts of the work.
-	work []context.CancelFunc
+	contexts   []leaseContext
 }
 
-// FakeLease returns a lease that is held without any service, and what loses it: for the tests of programs.
+// FakeLease returns a lease that needs no service, and a function that simulates its loss. It is meant for tests.
 func FakeLease(fencingToken int64) (lease *Lease, lose func()) {
-	lease = &Lease{id: "fake", token: fencingToken, end: math.MaxInt64, release: func(*Lease) {}}
-	return lease, lease.lose
+	lease = &Lease{id: NewSecret("fake"), token: fencingToken, expiry: Forever}
+	return lease, func() { lease.end(ErrLeaseLost) }
 }
 
-// ID returns the secret with which other requests can name the lease, such as transactions.
+// ID returns the secret that identifies the lease in other requests, such as transactions. Do not log it.
 func (l *Lease) ID() string {
-	return l.id
+	return l.id.reveal()
 }
 
-// Members returns those members of a pool that are held.
+// String describes the lease without its id.
+func (l *Lease) String() string {
+	return fmt.Sprintf("Lease{ID:%s FencingToken:%d Held:%t}", redacted, l.FencingToken(), l.Check() == nil)
+}
+
+// Members returns the names of the held permits if the semaphore is a pool.
 func (l *Lease) Members() []string {
 	return l.members
 }
 
-// FencingToken rises with every holder. Hand it to what the work writes to, so that writes of an earlier holder are
-// refused.
+// FencingToken increases with every exclusive grant. Send it with your writes, so that your storage can reject a client that stalled and
+// lost its lease.
 func (l *Lease) FencingToken() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.token
 }
 
-// Context returns a context for the work under the lease. It is done with its parent, and as soon as the lease is lost
-// or released.
+// Context returns a context for the work that the lease protects. It ends with its parent, and when the lease is lost or released.
+// context.Cause, or [Cause] in Go 1.19, returns [ErrLeaseLost] if the reason was a loss.
 func (l *Lease) Context(parent context.Context) context.Context {
-	ctx, cancel := context.WithCancel(parent)
+	inner, cancel := withCancelCause(parent)
+	ctx := leaseContext{inner, cancel, l}
 	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.work = append(l.work, cancel)
-	return leaseContext{ctx, l}
+	cause := l.cause
+	if cause == nil {
+		if len(l.contexts) == cap(l.contexts) {
+			l.dropEndedContexts()
+		}
+		l.contexts = append(l.contexts, ctx)
+	}
+	l.mu.Unlock()
+	if cause != nil {
+		cancel(cause)
+	}
+	return ctx
 }
 
-// Check returns [ErrLeaseLost] unless the lease is held. It looks at the clock itself: call it before each step that
-// must not happen twice, since this process may have been frozen.
+// Check returns nil while the lease is held, and otherwise [ErrLeaseLost], [ErrReleased] or [ErrClosed]. It reads the clock, so it is
+// correct even right after the process was paused. Call it before each step that requires the lease.
 func (l *Lease) Check() error {
-	if l.left() > 0 {
+	if l.timeUntilLoss() > 0 {
 		return nil
 	}
-	l.lose()
-	return ErrLeaseLost
+	return l.end(ErrLeaseLost)
 }
 
-// Remaining says for how long nobody else can have it, at least, if no further renewal gets through.
+// Remaining returns the minimum time until the service expires the lease, if no further renewal succeeds.
 func (l *Lease) Remaining() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return longer(l.end-now(), 0)
+	return longer(l.expiry-now(), 0)
 }
 
-// Release lets the next one have it. If the service is away, the lease ends by itself: that is no error for whoever has
-// done the work. It can be called again, and after a loss.
-func (l *Lease) Release() {
-	if l.finish() {
-		l.release(l)
+// Renew renews the lease now, which confirms with the service that it is still held. Renewal is automatic, so this is rarely needed.
+func (l *Lease) Renew(ctx context.Context) error {
+	if err := l.Check(); err != nil || l.manager == nil {
+		return err
 	}
+	if err := l.manager.renew(ctx, l); err != nil {
+		return err
+	}
+	return l.Check()
 }
 
-// left says for how long the work may go on.
-func (l *Lease) left() time.Duration {
+// Release releases the lease, and may be called more than once. It returns [ErrLeaseLost] if the lease had already been lost, in which
+// case the work may have overlapped with another holder's, and [ErrClosed] if the client had been closed. An unreachable service is not
+// an error, because the lease then expires.
+func (l *Lease) Release() error {
+	if l.beginRelease(ErrReleased) && l.manager != nil && !l.manager.release(l) {
+		l.setCause(ErrLeaseLost)
+	}
+	if err := l.Check(); err != ErrReleased {
+		return err
+	}
+	return nil
+}
+
+func (l *Lease) timeUntilLoss() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.isOver {
+	if l.cause != nil {
 		return 0
 	}
-	return l.end - now() - l.ttl/5
+	return l.expiry - now() - l.ttl/5
 }
 
-func (l *Lease) lose() {
+// end cancels the lease's contexts, and returns why the lease ended. The first cause wins.
+func (l *Lease) end(cause error) error {
 	l.mu.Lock()
-	l.isOver = true
-	work := l.work
-	l.work = nil
-	l.mu.Unlock()
-	for _, cancel := range work {
-		cancel()
+	if l.cause == nil {
+		l.cause = cause
 	}
+	cause, contexts := l.cause, l.contexts
+	l.contexts = nil
+	l.mu.Unlock()
+	for _, ctx := range contexts {
+		ctx.cancel(cause)
+	}
+	return cause
 }
 
-// finish notes that the lease is given back, and says whether it was not before.
-func (l *Lease) finish() bool {
-	l.lose()
+// beginRelease ends the lease, and reports whether the caller is the first to release it.
+func (l *Lease) beginRelease(cause error) bool {
+	if l.Check() == nil {
+		_ = l.end(cause)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	wasReleased := l.isReleased
@@ -118,34 +155,59 @@ func (l *Lease) finish() bool {
 	return !wasReleased
 }
 
-// extend takes in a renewal. Answers may overtake each other, so the latest end counts.
-func (l *Lease) extend(end time.Duration) {
-	if l.left() > 0 {
+// setCause corrects the cause of an ended lease after the service has reported what happened to it.
+func (l *Lease) setCause(cause error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.cause = cause
+}
+
+// extend records a renewal. Responses may arrive out of order, so the latest expiry wins.
+func (l *Lease) extend(expiry time.Duration) {
+	if l.Check() == nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.end = longer(l.end, end)
+		l.expiry = longer(l.expiry, expiry)
 	}
 }
 
-// convert takes in that the lock has another mode, and so another token.
-func (l *Lease) convert(token int64) {
+func (l *Lease) setFencingToken(token int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.token = token
 }
 
-// leaseContext looks at the clock itself, since the process may have been frozen.
+// dropEndedContexts keeps a long-lived lease from accumulating the contexts of finished requests. The caller holds mu.
+func (l *Lease) dropEndedContexts() {
+	var active []leaseContext
+	for _, ctx := range l.contexts {
+		if ctx.Context.Err() == nil {
+			active = append(active, ctx)
+		}
+	}
+	l.contexts = active
+}
+
+// A leaseContext checks the clock on every use, because timers fire late after the process was paused.
 type leaseContext struct {
 	context.Context
-	lease *Lease
+	cancel func(error)
+	lease  *Lease
 }
 
 func (c leaseContext) Done() <-chan struct{} {
-	_ = c.lease.Check()
+	c.check()
 	return c.Context.Done()
 }
 
 func (c leaseContext) Err() error {
-	_ = c.lease.Check()
+	c.check()
 	return c.Context.Err()
+}
+
+func (c leaseContext) check() {
+	// Another goroutine may have ended the lease and not have cancelled this context yet.
+	if cause := c.lease.Check(); cause != nil && c.Context.Err() == nil {
+		c.cancel(cause)
+	}
 }

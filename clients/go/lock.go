@@ -2,127 +2,154 @@ package lockservice
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"time"
 )
 
-// A LockMode says how a lock is shared.
+// A LockMode says whether a lock can have several holders.
 type LockMode string
 
 const (
-	// Exclusive locks have one holder.
+	// Exclusive mode allows a single holder.
 	Exclusive LockMode = "exclusive"
-	// Shared locks have any number of them.
+	// Shared mode allows any number of shared holders.
 	Shared LockMode = "shared"
 )
 
-// A Lock has one holder at a time, or any number of shared ones.
-type Lock struct {
-	named
-	owner string
-}
+// A Lock is a distributed lock with one exclusive holder or any number of shared holders.
+type Lock struct{ resource }
 
-// Lock returns the lock of that name.
+// Lock returns a handle for the named lock.
 func (c *Client) Lock(name string) *Lock {
-	return &Lock{named{c.holding, "locks", name}, c.owner}
+	return &Lock{resource{c, "locks", name}}
 }
 
-// Locks returns the locks that are held and whose names begin with the prefix.
+// Locks lists the held locks whose names start with the prefix.
 func (c *Client) Locks(ctx context.Context, prefix string) ([]LockState, error) {
-	return list[LockState](ctx, c.holding.caller, "/v1/locks", "prefix", prefix)
+	return list[LockState](ctx, c.requester, "/v1/locks", "prefix", prefix)
 }
 
-// LockOptions say how a lock is acquired.
+// LockOptions configures how a lock is acquired.
 type LockOptions struct {
-	// TTL is how long the lease lasts if this process dies. Default: 30 s.
+	// TTL is how long the lease lasts without renewal, for example if this process dies. Default: 30 s.
 	TTL time.Duration
-	// Wait says how long to wait for other holders: not at all by default, or [Forever].
+	// Wait limits the wait. By default, the call waits until its context ends.
 	Wait time.Duration
 	// Mode is [Exclusive] by default.
 	Mode LockMode
-	// Priority from 0 to 9 lets the caller go before others who wait.
+	// Priority is from 0 to 9. Waiters with a higher priority are served first.
 	Priority int
-	// LockDelay is for how long nobody gets the lock if its holder dies.
+	// LockDelay keeps the lock unavailable for this long after its lease has expired.
 	LockDelay time.Duration
-	// MinHold is for how long nobody else gets the lock, although it is released.
+	// MinHold keeps the lock unavailable for this long after the grant, even if it is released earlier.
 	MinHold time.Duration
-	// MaxHold is after what time the lock is lost in any case.
+	// MaxHold ends the lease after this long, regardless of renewals.
 	MaxHold time.Duration
-	// Metadata is for everybody who looks at the lock.
+	// Metadata is visible to every client that reads the holders.
 	Metadata map[string]string
 }
 
-// Acquire takes the lock, and holds it until the lease is released. It fails with [ErrLockHeld] if others held it for
-// all the time to wait.
-func (l *Lock) Acquire(ctx context.Context, options *LockOptions) (*Lease, error) {
-	o := valueOf(options)
-	body := given(Object{
-		"owner": l.owner, "ttlMs": o.TTL, "mode": o.Mode, "priority": o.Priority, "lockDelayMs": o.LockDelay, "minHoldMs": o.MinHold,
-		"maxHoldMs": o.MaxHold, "metadata": o.Metadata,
-	})
-	return l.holding.acquire(ctx, l.path("acquire"), body, o.Wait, nil)
+// Acquire waits until it gets the lock or the context ends, and retries through outages. It fails with [ErrLockHeld] if the Wait option
+// elapses. The context only bounds the wait: the lock is held until the lease is released.
+func (l *Lock) Acquire(ctx context.Context, options ...*LockOptions) (*Lease, error) {
+	o := optionsOf(options)
+	return l.acquire(ctx, o, orDefault(o.Wait, Forever))
 }
 
-// Convert shares the lock that is held with the lease, or takes it alone once the other holders have left. The lease
-// has another fencing token then. It fails with [ErrLockHeld] if they stay for all the time to wait.
+// TryAcquire is like [Lock.Acquire], but fails with [ErrLockHeld] at once if the lock is not free.
+func (l *Lock) TryAcquire(ctx context.Context, options ...*LockOptions) (*Lease, error) {
+	return l.acquire(ctx, optionsOf(options), 0)
+}
+
+// WithLock acquires a lock as [Lock.Acquire] does, calls work, and releases the lock, even if work panics. The context of work is that
+// of [Lease.Context]. It returns work's error, or [ErrLeaseLost] if the lock was lost and work returned nil or its context's error.
+func (c *Client) WithLock(ctx context.Context, name string, work func(context.Context, *Lease) error, options ...*LockOptions) (err error) {
+	if work == nil {
+		return errors.New("lockservice: the function is nil")
+	}
+	lease, err := c.Lock(name).Acquire(ctx, options...)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if lost := lease.Release(); lost != nil && (err == nil || errors.Is(err, context.Canceled)) {
+			err = lost
+		}
+	}()
+	return work(lease.Context(ctx), lease)
+}
+
+func (l *Lock) acquire(ctx context.Context, o LockOptions, wait time.Duration) (*Lease, error) {
+	body := omitZero(Object{
+		"owner": l.client.owner, "ttlMs": option("TTL", o.TTL), "mode": o.Mode, "priority": o.Priority, "metadata": o.Metadata,
+		"lockDelayMs": option("LockDelay", o.LockDelay), "minHoldMs": option("MinHold", o.MinHold),
+		"maxHoldMs": option("MaxHold", o.MaxHold),
+	})
+	return l.client.leases.acquire(ctx, l.path("acquire"), body, wait)
+}
+
+// Convert converts a held lock between shared and exclusive mode, which gives the lease a new fencing token. It fails with
+// [ErrLockHeld] if other holders remain after the wait.
 func (l *Lock) Convert(ctx context.Context, lease *Lease, mode LockMode, wait time.Duration) error {
-	body := Object{"mode": mode, "waitMs": wait.Milliseconds()}
-	given, err := l.holding.use(ctx, lease, http.MethodPost, l.path("convert"), body, wait)
+	body := Object{"mode": mode}
+	result, err := l.client.leases.sendAsHolder(ctx, lease, http.MethodPost, l.path("convert"), body, wait)
 	if err != nil {
 		return err
 	}
 	var grant grant
-	if err := given.into(&grant); err != nil {
+	if err := result.decode(&grant); err != nil {
 		return err
 	}
-	lease.convert(grant.FencingToken)
-	lease.extend(grant.end(given.sentAt))
+	lease.setFencingToken(grant.FencingToken)
+	lease.extend(grant.expiry(result.sentAt))
 	return nil
 }
 
-// Reopen releases the lock, and lets others have it at once although its MinHold is not over.
+// Reopen releases the lock and cancels the rest of its MinHold, for example because the job failed and another client should retry it.
 func (l *Lock) Reopen(ctx context.Context, lease *Lease) error {
-	_, err := l.holding.use(ctx, lease, http.MethodPost, l.path("release"), Object{"reopen": true}, 0)
+	_, err := l.client.leases.sendAsHolder(ctx, lease, http.MethodPost, l.path("release"), Object{"reopen": true}, 0)
 	if err == nil {
-		l.holding.forget(lease)
+		l.client.leases.forget(lease)
 	}
 	return err
 }
 
-// State says who holds the lock, and who waits.
-func (l *Lock) State(ctx context.Context) (LockState, error) {
-	return ask[LockState](ctx, l.holding.caller, l.get(0))
+// Get returns the lock's holders and waiters.
+func (l *Lock) Get(ctx context.Context) (LockState, error) {
+	return sendJSON[LockState](ctx, l.client.requester, l.get(0))
 }
 
-// Verify says whether the holder with that token still has the lock.
+// Verify reports whether the fencing token belongs to a current holder of the lock.
 func (l *Lock) Verify(ctx context.Context, fencingToken int64) (bool, error) {
-	call := unkeyed(http.MethodPost, l.path("verify"), Object{"fencingToken": fencingToken}, 0)
-	reply, err := ask[struct{ Valid bool }](ctx, l.holding.caller, call)
+	call := idempotentPost(l.path("verify"), Object{"fencingToken": fencingToken})
+	reply, err := sendJSON[struct{ Valid bool }](ctx, l.client.requester, call)
 	return reply.Valid, err
 }
 
-// ForceRelease takes the lock away from whoever holds it. Stop the holder first.
+// ForceRelease revokes the leases of all holders. Stop the holders first, since they may not notice at once.
 func (l *Lock) ForceRelease(ctx context.Context, reason string) error {
 	return l.remove(ctx, "reason", reason)
 }
 
-// Events hands what happens to the lock to a function, until that fails or the context is done. The latter is no error.
-func (l *Lock) Events(ctx context.Context, handle func(Event) error) error {
-	return l.events(ctx, handle)
+// Watch calls handle with the lock's state and then with each change. It reconnects through outages, and returns handle's first error,
+// or nil when the context ends.
+func (l *Lock) Watch(ctx context.Context, handle func(Event) error) error {
+	return l.watch(ctx, handle)
 }
 
-// LockState is what everybody sees of a lock.
+// LockState is the result of [Lock.Get].
 type LockState struct {
 	Name    string       `json:"name"`
 	Held    bool         `json:"held"`
 	Mode    LockMode     `json:"mode"`
 	Holders []LockHolder `json:"holders"`
-	// Waiters are missing in lists.
+	// Waiters is empty in lists.
 	Waiters     []LockWaiter `json:"waiters"`
 	QueueLength int          `json:"queueLength"`
 }
 
-// LockHolder is who holds a lock.
+// LockHolder describes a holder of a lock.
 type LockHolder struct {
 	Owner        string            `json:"owner"`
 	Mode         LockMode          `json:"mode"`
@@ -132,7 +159,7 @@ type LockHolder struct {
 	Metadata     map[string]string `json:"metadata"`
 }
 
-// LockWaiter is who waits for a lock.
+// LockWaiter describes a client that is waiting for a lock.
 type LockWaiter struct {
 	Position  int      `json:"position"`
 	Owner     string   `json:"owner"`

@@ -10,53 +10,53 @@ import (
 	"lockservice"
 )
 
-func TestALockThatOthersHoldIsRefused(t *testing.T) {
+func TestTryAcquireOfHeldLockReportsHolders(t *testing.T) {
 	t.Parallel()
 	lock := client.Lock("hëld/by.others")
-	lease := must(lock.Acquire(ctx, nil))(t)
+	lease := must(lock.Acquire(ctx))(t)
 	defer lease.Release()
-	_, err := lock.Acquire(ctx, nil)
-	var refusal *lockservice.Error
+	_, err := lock.TryAcquire(ctx)
+	var problem *lockservice.Error
 	var state lockservice.LockState
-	if !errors.Is(err, lockservice.ErrLockHeld) || !errors.As(err, &refusal) || json.Unmarshal(refusal.Problem, &state) != nil {
+	if !errors.Is(err, lockservice.ErrLockHeld) || !errors.As(err, &problem) || json.Unmarshal(problem.Problem, &state) != nil {
 		t.Fatal(err)
 	}
 	if len(state.Holders) != 1 || state.Holders[0].FencingToken != lease.FencingToken() {
 		t.Errorf("%+v", state)
 	}
 	if !must(lock.Verify(ctx, lease.FencingToken()))(t) || must(lock.Verify(ctx, lease.FencingToken()+1))(t) {
-		t.Error("The token is not known.")
+		t.Error("Verify returned the wrong result.")
 	}
 	if held := must(client.Locks(ctx, "hëld/"))(t); len(held) != 1 {
 		t.Errorf("%+v", held)
 	}
 }
 
-func TestAWaiterGetsTheLockWhenItIsReleased(t *testing.T) {
+func TestAcquireWaitsUntilLockIsReleased(t *testing.T) {
 	t.Parallel()
 	lock := client.Lock("waiting")
-	lease := must(lock.Acquire(ctx, nil))(t)
+	lease := must(lock.Acquire(ctx))(t)
 	go func() {
 		for {
-			if state, err := lock.State(ctx); err != nil || state.QueueLength > 0 {
+			if state, err := lock.Get(ctx); err != nil || state.QueueLength > 0 {
 				lease.Release()
 				return
 			}
 		}
 	}()
-	next := must(lock.Acquire(ctx, &lockservice.LockOptions{Wait: lockservice.Forever}))(t)
+	next := must(lock.Acquire(ctx))(t)
 	defer next.Release()
 	if next.FencingToken() <= lease.FencingToken() || lease.Check() == nil || lease.Context(ctx).Err() == nil {
-		t.Error("Both hold it.")
+		t.Error("Both leases are held.")
 	}
 }
 
-func TestALeaseRenewsItself(t *testing.T) {
+func TestLeaseIsRenewedInBackground(t *testing.T) {
 	t.Parallel()
 	lease := must(client.Lock("renewed").Acquire(ctx, &lockservice.LockOptions{TTL: 6 * time.Second}))(t)
 	defer lease.Release()
 	least := lease.Remaining()
-	eventually(t, "more is left than before", func() bool {
+	eventually(t, "the remaining time increases", func() bool {
 		before := least
 		least = lease.Remaining()
 		return least > before
@@ -66,30 +66,30 @@ func TestALeaseRenewsItself(t *testing.T) {
 	}
 }
 
-func TestALockThatIsTakenAwayIsLostLongBeforeTheNextRenewal(t *testing.T) {
+func TestRevokedLeaseEndsContextBeforeNextRenewal(t *testing.T) {
 	t.Parallel()
-	lock := client.Lock("broken")
+	lock := client.Lock("revoked")
 	lease := must(lock.Acquire(ctx, &lockservice.LockOptions{TTL: time.Hour}))(t)
 	if err := lock.ForceRelease(ctx, "a test"); err != nil {
 		t.Fatal(err)
 	}
 	select {
 	case <-lease.Context(ctx).Done():
-	case <-time.After(patience):
-		t.Error("The holder is not told.")
+	case <-time.After(timeout):
+		t.Error("The holder was not notified.")
 	}
 }
 
-func TestALockCanBeSharedWhileItIsHeld(t *testing.T) {
+func TestConvertChangesModeAndFencingToken(t *testing.T) {
 	t.Parallel()
 	lock := client.Lock("converted")
-	lease := must(lock.Acquire(ctx, nil))(t)
+	lease := must(lock.Acquire(ctx))(t)
 	defer lease.Release()
 	if err := lock.Convert(ctx, lease, lockservice.Shared, 0); err != nil {
 		t.Fatal(err)
 	}
 	if !must(lock.Verify(ctx, lease.FencingToken()))(t) {
-		t.Error("The lease has not got the new token.")
+		t.Error("The lease does not have the new token.")
 	}
 	other := must(lock.Acquire(ctx, &lockservice.LockOptions{Mode: lockservice.Shared}))(t)
 	defer other.Release()
@@ -98,58 +98,58 @@ func TestALockCanBeSharedWhileItIsHeld(t *testing.T) {
 	}
 }
 
-func TestSeveralLocksAreHeldTogetherOrNotAtAll(t *testing.T) {
+func TestMultilockAcquiresAllOrNone(t *testing.T) {
 	t.Parallel()
 	both := client.Multilock("together/a", "together/b")
 	lease := must(both.Acquire(ctx, &lockservice.MultilockOptions{Shared: []string{"together/b"}}))(t)
 	must(client.Lock("together/b").Acquire(ctx, &lockservice.LockOptions{Mode: lockservice.Shared}))(t).Release()
-	if _, err := both.Acquire(ctx, nil); !errors.Is(err, lockservice.ErrLockHeld) {
+	if _, err := both.TryAcquire(ctx); !errors.Is(err, lockservice.ErrLockHeld) {
 		t.Error(err)
 	}
 	lease.Release()
-	must(both.Acquire(ctx, nil))(t).Release()
+	must(both.TryAcquire(ctx))(t).Release()
 }
 
-func TestALockStaysClosedUntilItIsReopened(t *testing.T) {
+func TestMinHoldKeepsLockUnavailableUnlessReopened(t *testing.T) {
 	t.Parallel()
 	lock := client.Lock("daily")
 	lease := must(lock.Acquire(ctx, &lockservice.LockOptions{MinHold: time.Hour}))(t)
 	if err := lock.Reopen(ctx, lease); err != nil || lease.Check() == nil {
 		t.Error(err)
 	}
-	must(lock.Acquire(ctx, &lockservice.LockOptions{MinHold: time.Hour}))(t).Release()
-	if _, err := lock.Acquire(ctx, nil); !errors.Is(err, lockservice.ErrLockHeld) {
+	must(lock.TryAcquire(ctx, &lockservice.LockOptions{MinHold: time.Hour}))(t).Release()
+	if _, err := lock.TryAcquire(ctx); !errors.Is(err, lockservice.ErrLockHeld) {
 		t.Error(err)
 	}
 }
 
-func TestTheWorkEndsWithItsParentAndTheLeaseDoesNot(t *testing.T) {
+func TestCancellingParentEndsContextButKeepsLease(t *testing.T) {
 	t.Parallel()
 	calling, cancel := context.WithCancel(ctx)
-	lease := must(client.Lock("cancelled").Acquire(calling, nil))(t)
+	lease := must(client.Lock("cancelled").Acquire(calling))(t)
 	defer lease.Release()
 	work := lease.Context(calling)
 	cancel()
 	if work.Err() == nil || lease.Check() != nil || lease.Context(ctx).Err() != nil {
-		t.Error("The work goes on, or the lease is over.")
+		t.Error("The context is still active, or the lease has ended.")
 	}
 }
 
-func TestCloseGivesBackAllThatIsHeld(t *testing.T) {
+func TestCloseReleasesAllLeases(t *testing.T) {
 	t.Parallel()
 	other := connect(service.URL)
 	must(other.Lock("closed").Acquire(ctx, &lockservice.LockOptions{TTL: time.Hour}))(t)
 	must(other.Semaphore("closed").Acquire(ctx, &lockservice.SemaphoreOptions{TTL: time.Hour, Limit: 1}))(t)
 	other.Close()
-	must(client.Lock("closed").Acquire(ctx, nil))(t).Release()
-	must(client.Semaphore("closed").Acquire(ctx, &lockservice.SemaphoreOptions{Limit: 1}))(t).Release()
+	must(client.Lock("closed").TryAcquire(ctx))(t).Release()
+	must(client.Semaphore("closed").TryAcquire(ctx, &lockservice.SemaphoreOptions{Limit: 1}))(t).Release()
 }
 
-func TestABadNameIsRefusedAtOnce(t *testing.T) {
+func TestEmptyAndDotNamesAreRejected(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"", ".", ".."} {
-		if _, err := client.Lock(name).State(ctx); err == nil {
-			t.Errorf("%q is a name.", name)
+		if _, err := client.Lock(name).Get(ctx); err == nil {
+			t.Errorf("The name %q was accepted.", name)
 		}
 	}
 }

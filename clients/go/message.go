@@ -1,45 +1,42 @@
 package lockservice
 
 import (
-	"context"
 	"encoding/json"
 	"time"
 )
 
-// A Message was delivered. It is the caller's until it is acknowledged, given back, or lost.
+// A Message is a delivered message. It is hidden from other consumers until it is acknowledged or returned, or its lease expires.
 type Message struct {
-	MessageID string `json:"messageId"`
-	// LeaseID is the secret with which a transaction can acknowledge it.
-	LeaseID  string          `json:"leaseId"`
-	Body     json.RawMessage `json:"body"`
-	Priority int             `json:"priority"`
+	MessageID string          `json:"messageId"`
+	Body      json.RawMessage `json:"body"`
+	Priority  int             `json:"priority"`
 	// DeliveryCount is 1 for the first delivery.
 	DeliveryCount int       `json:"deliveryCount"`
 	EnqueuedAt    time.Time `json:"enqueuedAt"`
-	lease         *Lease
+	// ScheduledAt is the time of the run that enqueued the message, or nil if no schedule did.
+	ScheduledAt *time.Time `json:"scheduledAt"`
+	lease       *Lease
 }
 
-// Decode reads the body.
+// Decode unmarshals the JSON body into the value that body points to.
 func (m *Message) Decode(body any) error {
 	return json.Unmarshal(m.Body, body)
 }
 
-// Check returns [ErrLeaseLost] if another consumer may soon get the message.
+// LeaseID returns the secret with which a transaction can acknowledge this delivery. Do not log it.
+func (m *Message) LeaseID() string {
+	return m.lease.ID()
+}
+
+// Check returns [ErrLeaseLost] if the message's lease is lost, after which another consumer may receive the message.
 func (m *Message) Check() error {
 	return m.lease.Check()
 }
 
-func idsOf(messages []*Message) []string {
+func leaseIDs(messages []*Message) []string {
 	ids := make([]string, len(messages))
 	for i, message := range messages {
-		ids[i] = message.LeaseID
+		ids[i] = message.LeaseID()
 	}
 	return ids
 }
-
-// valuesOf has the values of a context, and not its end: what is at work is finished.
-type valuesOf struct{ context.Context }
-
-func (valuesOf) Deadline() (time.Time, bool) { return time.Time{}, false }
-func (valuesOf) Done() <-chan struct{}       { return nil }
-func (valuesOf) Err() error                  { return nil }

@@ -8,43 +8,46 @@ import (
 	"time"
 )
 
-// Once is a value that one program computes while all others wait for it.
-type Once struct {
-	named
-	owner string
-}
+// Once is an entry of a single-flight cache: one client computes the value while the others wait for the result.
+type Once struct{ resource }
 
-// Once returns the value of that key.
+// Once returns a handle for the cache key.
 func (c *Client) Once(key string) *Once {
-	return &Once{named{c.holding, "once", key}, c.owner}
+	return &Once{resource{c, "once", key}}
 }
 
-// OnceOptions say how a value is computed.
+// OnceOptions configures [Once.Get].
 type OnceOptions struct {
-	// TTL is how long the value is good. Default: 1 min.
+	// TTL is how long the computed value is cached. Default: 1 min.
 	TTL time.Duration
-	// Lease is after what time the next caller computes the value if this process dies. Default: 30 s.
+	// Lease is how long until another client takes over the computation if this process dies. Default: 30 s.
 	Lease time.Duration
-	// Wait says how long to wait for another caller who computes it. Default: 10 s.
+	// Wait limits the wait. By default, the call waits until its context ends.
 	Wait time.Duration
 }
 
-// Get reads the value into what the pointer value points to, as JSON. It is computed only if nobody has it or is about
-// to: under a lease, of which compute gets the context. If that fails, the next caller tries. Get fails with
-// [ErrNotLoaded] if another caller needs longer than the time to wait.
-func (o *Once) Get(ctx context.Context, value any, compute func(context.Context) (any, error), options *OnceOptions) error {
-	terms := valueOf(options)
-	body := given(Object{"owner": o.owner, "ttlMs": terms.Lease})
+// Get unmarshals the cached JSON into the value that value points to. If there is none and no other client is computing it, Get calls
+// compute under a lease and stores the result. If compute fails, the next waiting client computes it. Get fails with [ErrNotLoaded] if
+// the Wait option elapses.
+func (o *Once) Get(ctx context.Context, value any, compute func(context.Context) (any, error), options ...*OnceOptions) error {
+	settings := optionsOf(options)
+	// The TTL is sent only after compute has run, which is too late to report a mistake.
+	if err := option("TTL", settings.TTL).check(); err != nil {
+		return err
+	}
+	body := omitZero(Object{"owner": o.client.owner, "ttlMs": option("Lease", settings.Lease)})
 	var reply struct{ Value json.RawMessage }
-	lease, err := o.holding.acquire(ctx, o.path(), body, either(terms.Wait, 10*time.Second), &reply)
+	lease, result, err := o.client.leases.request(ctx, o.path(), body, longer(orDefault(settings.Wait, Forever), 1))
 	if err != nil {
 		return err
 	}
 	if lease != nil {
 		defer lease.Release()
-		if reply.Value, err = o.publish(ctx, lease, compute, terms.TTL); err != nil {
+		if reply.Value, err = o.publish(ctx, lease, compute, settings.TTL); err != nil {
 			return err
 		}
+	} else if err := result.decode(&reply); err != nil {
+		return err
 	}
 	if err := json.Unmarshal(reply.Value, value); err != nil {
 		return fmt.Errorf("lockservice: %w", err)
@@ -52,7 +55,7 @@ func (o *Once) Get(ctx context.Context, value any, compute func(context.Context)
 	return nil
 }
 
-// Remove makes the value stale: who asks next computes it anew.
+// Remove invalidates the cached value, so that the next call computes it again.
 func (o *Once) Remove(ctx context.Context, reason string) error {
 	return o.remove(ctx, "reason", reason)
 }
@@ -66,10 +69,10 @@ func (o *Once) publish(ctx context.Context, lease *Lease, compute func(context.C
 	if err != nil {
 		return nil, fmt.Errorf("lockservice: %w", err)
 	}
-	body := given(Object{"ttlMs": ttl})
+	body := omitZero(Object{"ttlMs": ttl})
 	body["value"] = json.RawMessage(value)
-	if _, err = o.holding.use(ctx, lease, http.MethodPut, o.path(), body, 0); err == nil {
-		o.holding.forget(lease)
+	if _, err = o.client.leases.sendAsHolder(ctx, lease, http.MethodPut, o.path(), body, 0); err == nil {
+		o.client.leases.forget(lease)
 	}
 	return value, err
 }

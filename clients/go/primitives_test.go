@@ -10,11 +10,11 @@ import (
 	"lockservice"
 )
 
-func TestASemaphoreHasSoManyPermits(t *testing.T) {
+func TestSemaphoreEnforcesItsLimit(t *testing.T) {
 	t.Parallel()
 	semaphore := client.Semaphore("licences")
 	permits := must(semaphore.Acquire(ctx, &lockservice.SemaphoreOptions{Limit: 3, Permits: 2}))(t)
-	if _, err := semaphore.Acquire(ctx, &lockservice.SemaphoreOptions{Permits: 2}); !errors.Is(err, lockservice.ErrNoPermits) {
+	if _, err := semaphore.TryAcquire(ctx, &lockservice.SemaphoreOptions{Permits: 2}); !errors.Is(err, lockservice.ErrNoPermits) {
 		t.Error(err)
 	}
 	if state := must(client.Semaphores(ctx, "licences"))(t); permits.Check() != nil || len(state) != 1 || state[0].Available != 1 {
@@ -25,21 +25,21 @@ func TestASemaphoreHasSoManyPermits(t *testing.T) {
 	}
 	pool := client.Semaphore("machines")
 	must(pool.SetMembers(ctx, "a", "b"))(t)
-	if machine := must(pool.Acquire(ctx, nil))(t); len(machine.Members()) != 1 {
+	if machine := must(pool.Acquire(ctx))(t); len(machine.Members()) != 1 {
 		t.Errorf("%+v", machine)
 	} else {
 		machine.Release()
 	}
 }
 
-func TestEverybodySeesTheLeader(t *testing.T) {
+func TestLeaderAndItsValueAreVisible(t *testing.T) {
 	t.Parallel()
 	election := client.Election("scheduler")
 	leadership := must(election.Campaign(ctx, &lockservice.ElectionOptions{Candidate: "a", Value: false}))(t)
-	if _, err := election.Campaign(ctx, &lockservice.ElectionOptions{Candidate: "b"}); !errors.Is(err, lockservice.ErrNotElected) {
+	if _, err := election.TryCampaign(ctx, &lockservice.ElectionOptions{Candidate: "b"}); !errors.Is(err, lockservice.ErrNotElected) {
 		t.Error(err)
 	}
-	state := must(election.State(ctx))(t)
+	state := must(election.Get(ctx))(t)
 	if state.Leader == nil || state.Leader.Candidate != "a" || string(state.Leader.Value) != "false" || state.Leader.Term != leadership.FencingToken() {
 		t.Errorf("%+v", state.Leader)
 	}
@@ -50,11 +50,11 @@ func TestEverybodySeesTheLeader(t *testing.T) {
 		t.Errorf("%+v", leaders)
 	}
 	if err := election.Resign(ctx, leadership, ""); err != nil || leadership.Check() == nil {
-		t.Errorf("It leads on: %v", err)
+		t.Errorf("Still the leader: %v", err)
 	}
 }
 
-func TestMembersShareTheWork(t *testing.T) {
+func TestGroupAssignsPartitionsToMembers(t *testing.T) {
 	t.Parallel()
 	group := client.Group("workers")
 	member := must(group.Join(ctx, &lockservice.GroupOptions{Member: "a", Data: "http://a"}))(t)
@@ -62,7 +62,7 @@ func TestMembersShareTheWork(t *testing.T) {
 	if _, err := group.WaitForMembers(ctx, 2, time.Millisecond); !errors.Is(err, lockservice.ErrTooFewMembers) {
 		t.Error(err)
 	}
-	if work := must(group.Assignment(ctx, member, 8, nil))(t); len(work.Assigned) != 8 {
+	if work := must(group.Assignment(ctx, member, 8))(t); len(work.Assigned) != 8 {
 		t.Errorf("%+v", work)
 	}
 	if groups := must(client.Groups(ctx, "workers"))(t); len(groups) != 1 || groups[0].Members[0].Member != "a" {
@@ -72,11 +72,11 @@ func TestMembersShareTheWork(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := group.Assignment(ctx, member, 8, nil); !errors.Is(err, lockservice.ErrLeaseLost) || member.Check() == nil {
-		t.Errorf("It is still a member: %v", err)
+		t.Errorf("Still a member: %v", err)
 	}
 }
 
-func TestABarrierWaitsForAll(t *testing.T) {
+func TestBarrierWaitsForAllParties(t *testing.T) {
 	t.Parallel()
 	barrier := client.Barrier("start")
 	if _, err := barrier.Arrive(ctx, "a", 2, &lockservice.BarrierOptions{Wait: time.Millisecond}); !errors.Is(err, lockservice.ErrBarrierIncomplete) {
@@ -91,12 +91,12 @@ func TestABarrierWaitsForAll(t *testing.T) {
 	if err := <-arrived; err != nil || len(generation.Participants) != 2 {
 		t.Errorf("%+v: %v", generation, err)
 	}
-	if state := must(barrier.State(ctx))(t); state.Generation != generation.Generation {
+	if state := must(barrier.Get(ctx))(t); state.Generation != generation.Generation {
 		t.Errorf("%+v", state)
 	}
 }
 
-func TestACounterKeepsItsBounds(t *testing.T) {
+func TestCounterEnforcesBoundsAndVersions(t *testing.T) {
 	t.Parallel()
 	counter, zero := client.Counter("seats"), int64(0)
 	state := must(counter.Set(ctx, 1))(t)
@@ -109,7 +109,7 @@ func TestACounterKeepsItsBounds(t *testing.T) {
 	if _, err := counter.SetIf(ctx, state.Version, 9); !errors.Is(err, lockservice.ErrPreconditionFailed) {
 		t.Error(err)
 	}
-	if state := must(counter.WaitForAtMost(ctx, 0, patience))(t); state.Value != 0 {
+	if state := must(counter.WaitForAtMost(ctx, 0, timeout))(t); state.Value != 0 {
 		t.Errorf("%+v", state)
 	}
 	if counters := must(client.Counters(ctx, "seats"))(t); len(counters) != 1 {
@@ -117,21 +117,21 @@ func TestACounterKeepsItsBounds(t *testing.T) {
 	}
 }
 
-func TestARateLimitIsUsedUp(t *testing.T) {
+func TestExhaustedRateLimitRejectsTake(t *testing.T) {
 	t.Parallel()
 	limit := client.RateLimit("mails", lockservice.Rate{Limit: 2, Window: time.Hour})
 	if state := must(limit.Take(ctx, 2, 0))(t); state.Remaining != 0 {
 		t.Errorf("%+v", state)
 	}
 	_, err := limit.Take(ctx, 1, 0)
-	var refusal *lockservice.Error
-	if !errors.Is(err, lockservice.ErrRateLimited) || !errors.As(err, &refusal) || refusal.RetryAfter <= 0 {
+	var problem *lockservice.Error
+	if !errors.Is(err, lockservice.ErrRateLimited) || !errors.As(err, &problem) || problem.RetryAfter <= 0 {
 		t.Error(err)
 	}
 	if err := limit.GiveBack(ctx, 1); err != nil {
 		t.Error(err)
 	}
-	if state := must(limit.State(ctx))(t); state.Remaining != 1 {
+	if state := must(limit.Get(ctx))(t); state.Remaining != 1 {
 		t.Errorf("%+v", state)
 	}
 	if err := limit.Reset(ctx, "a test"); err != nil {
@@ -140,7 +140,7 @@ func TestARateLimitIsUsedUp(t *testing.T) {
 	must(limit.Take(ctx, 1, 0))(t)
 }
 
-func TestAWatcherSeesEachChange(t *testing.T) {
+func TestConfigWatchReportsCreationUpdateAndDeletion(t *testing.T) {
 	t.Parallel()
 	config := client.Config("theme")
 	enough := errors.New("enough")
@@ -168,9 +168,9 @@ func TestAWatcherSeesEachChange(t *testing.T) {
 	}
 }
 
-func TestAKeyGoesWithItsLease(t *testing.T) {
+func TestBoundKeyIsDeletedWithItsLease(t *testing.T) {
 	t.Parallel()
-	lease := must(client.Lock("bound").Acquire(ctx, nil))(t)
+	lease := must(client.Lock("bound").Acquire(ctx))(t)
 	config := client.Config("bound")
 	must(config.Put(ctx, nil, &lockservice.ConfigOptions{Lease: lease}))(t)
 	if _, err := config.Put(ctx, 1, &lockservice.ConfigOptions{IfNone: true}); !errors.Is(err, lockservice.ErrPreconditionFailed) {
@@ -182,7 +182,7 @@ func TestAKeyGoesWithItsLease(t *testing.T) {
 	}
 }
 
-func TestAValueIsComputedOnce(t *testing.T) {
+func TestOnceComputesValueOnlyOnce(t *testing.T) {
 	t.Parallel()
 	once := client.Once("prices")
 	compute := func(context.Context) (any, error) { return map[string]int{"tea": 3}, nil }
@@ -197,11 +197,11 @@ func TestAValueIsComputedOnce(t *testing.T) {
 		t.Error(err)
 	}
 	if err := once.Get(ctx, new(any), compute, nil); err == nil {
-		t.Error("The failure is not told.")
+		t.Error("The error of compute was not returned.")
 	}
 }
 
-func TestAFenceKeepsOutWhoComesLate(t *testing.T) {
+func TestFenceRejectsStaleToken(t *testing.T) {
 	t.Parallel()
 	fence := client.Fence("disk")
 	if _, err := fence.Pass(ctx, 2); err != nil {
@@ -210,12 +210,12 @@ func TestAFenceKeepsOutWhoComesLate(t *testing.T) {
 	if _, err := fence.Pass(ctx, 1); !errors.Is(err, lockservice.ErrStaleToken) {
 		t.Error(err)
 	}
-	if state := must(fence.State(ctx))(t); state.Highest != 2 {
+	if state := must(fence.Get(ctx))(t); state.Highest != 2 {
 		t.Errorf("%+v", state)
 	}
 }
 
-func TestATransactionChangesAllOrNothing(t *testing.T) {
+func TestTransactionAppliesAllOperations(t *testing.T) {
 	t.Parallel()
 	transaction := lockservice.Transaction{
 		If: []lockservice.Object{{"config": "absent", "etag": nil}},
@@ -229,13 +229,19 @@ func TestATransactionChangesAllOrNothing(t *testing.T) {
 	}
 }
 
-func TestAScheduleFillsAQueue(t *testing.T) {
+func TestScheduleEnqueuesMessages(t *testing.T) {
 	t.Parallel()
 	schedule := client.Schedule("beat")
 	must(schedule.Set(ctx, "beats", "tick", lockservice.ScheduleOptions{Every: 500 * time.Millisecond}))(t)
-	messages := must(client.Queue("beats").Dequeue(ctx, &lockservice.DequeueOptions{Wait: patience}))(t)
-	if len(messages) != 1 || string(messages[0].Body) != `"tick"` {
+	messages := must(client.Queue("beats").Dequeue(ctx, &lockservice.DequeueOptions{Wait: timeout}))(t)
+	if len(messages) != 1 || string(messages[0].Body) != `"tick"` || messages[0].ScheduledAt == nil {
 		t.Errorf("%+v", messages)
+	}
+	if err := schedule.Pause(ctx, ""); err != nil || must(schedule.Get(ctx))(t).NextAt != nil {
+		t.Errorf("The schedule is not paused: %v", err)
+	}
+	if err := schedule.Resume(ctx, ""); err != nil || must(schedule.Get(ctx))(t).State != "active" {
+		t.Errorf("The schedule is not resumed: %v", err)
 	}
 	if schedules := must(client.Schedules(ctx, "beat"))(t); len(schedules) != 1 || schedules[0].EveryMs != 500 {
 		t.Errorf("%+v", schedules)
@@ -245,14 +251,14 @@ func TestAScheduleFillsAQueue(t *testing.T) {
 	}
 }
 
-func TestEventsAreFollowed(t *testing.T) {
+func TestWatchDeliversEventsUntilHandlerFails(t *testing.T) {
 	t.Parallel()
 	lock := client.Lock("followed")
 	enough := errors.New("enough")
-	err := lock.Events(ctx, func(event lockservice.Event) error {
+	err := lock.Watch(ctx, func(event lockservice.Event) error {
 		switch event.Type {
 		case "resync":
-			must(lock.Acquire(ctx, nil))(t).Release()
+			must(lock.Acquire(ctx))(t).Release()
 			return nil
 		default:
 			return fmt.Errorf("%s: %w", event.Type, enough)
@@ -262,7 +268,7 @@ func TestEventsAreFollowed(t *testing.T) {
 		t.Error(err)
 	}
 	following, stop := context.WithCancel(ctx)
-	if err := lock.Events(following, func(lockservice.Event) error { stop(); return nil }); err != nil {
+	if err := lock.Watch(following, func(lockservice.Event) error { stop(); return nil }); err != nil {
 		t.Error(err)
 	}
 }

@@ -2,131 +2,150 @@ package lockservice
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"time"
 )
 
-// A Queue hands over messages. They are leased, and come back unless they are acknowledged.
-type Queue struct {
-	named
-	owner string
-}
+const defaultMessageLease = 30 * time.Second
 
-// Queue returns the queue of that name.
+// A Queue is a work queue with at-least-once delivery. A dequeued message is leased, and is redelivered unless it is acknowledged.
+type Queue struct{ resource }
+
+// Queue returns a handle for the named queue.
 func (c *Client) Queue(name string) *Queue {
-	return &Queue{named{c.holding, "queues", name}, c.owner}
+	return &Queue{resource{c, "queues", name}}
 }
 
-// Queues returns the queues whose names begin with the prefix.
+// Queues lists the queues whose names start with the prefix.
 func (c *Client) Queues(ctx context.Context, prefix string) ([]QueueState, error) {
-	return list[QueueState](ctx, c.holding.caller, "/v1/queues", "prefix", prefix)
+	return list[QueueState](ctx, c.requester, "/v1/queues", "prefix", prefix)
 }
 
-// MessageOptions say how a message is delivered.
+// MessageOptions configures [Queue.Enqueue].
 type MessageOptions struct {
-	// Priority 9 leaves first, 0 last.
+	// Priority is from 0 to 9. Higher priorities are delivered first.
 	Priority int
-	// Delay is how long the message is hidden from everybody first.
+	// Delay postpones the first delivery, by up to 7 days.
 	Delay time.Duration
-	// TTL is after what time the message is removed, unless it is worked on. Default: never.
+	// TTL is the time after which the message expires, up to 14 days. By default it never does.
 	TTL time.Duration
-	// DeduplicationKey keeps out further messages with the same key.
+	// DeduplicationKey makes the queue drop later messages with the same key.
 	DeduplicationKey string
-	// GroupID: messages of one group are delivered one after the other, in their order.
+	// GroupID makes the queue deliver messages with the same id one at a time, in order.
 	GroupID string
 }
 
-// Enqueue sends a message, once, and returns its id. The body is sent as JSON. It fails with [ErrQueueFull] if there is
-// no room.
-func (q *Queue) Enqueue(ctx context.Context, body any, options *MessageOptions) (string, error) {
-	o := valueOf(options)
-	message := given(Object{
-		"priority": o.Priority, "delayMs": o.Delay, "ttlMs": o.TTL, "deduplicationKey": o.DeduplicationKey, "groupId": o.GroupID,
+// Enqueue enqueues body as JSON and returns the message id. It fails with [ErrQueueFull] if the queue has reached its maximum length.
+func (q *Queue) Enqueue(ctx context.Context, body any, options ...*MessageOptions) (string, error) {
+	o := optionsOf(options)
+	message := omitZero(Object{
+		"priority": o.Priority, "delayMs": o.Delay, "ttlMs": option("TTL", o.TTL),
+		"deduplicationKey": o.DeduplicationKey, "groupId": o.GroupID,
 	})
 	message["body"] = body
-	reply, err := ask[struct{ MessageID string }](ctx, q.holding.caller, q.post("enqueue", message, 0))
+	reply, err := sendJSON[struct{ MessageID string }](ctx, q.client.requester, q.post("enqueue", message, 0))
 	return reply.MessageID, err
 }
 
-// EnqueueAll sends up to 100 messages, all or none, and returns their ids.
+// EnqueueAll enqueues up to 100 messages, all or none, and returns their ids.
 func (q *Queue) EnqueueAll(ctx context.Context, bodies ...any) ([]string, error) {
 	messages := make([]Object, len(bodies))
 	for i, body := range bodies {
 		messages[i] = Object{"body": body}
 	}
-	reply, err := ask[struct{ MessageIDs []string }](ctx, q.holding.caller, q.post("enqueue", Object{"messages": messages}, 0))
+	reply, err := sendJSON[struct{ MessageIDs []string }](ctx, q.client.requester, q.post("enqueue", Object{"messages": messages}, 0))
 	return reply.MessageIDs, err
 }
 
-// DequeueOptions say how messages are taken.
+// DequeueOptions configures [Queue.Dequeue].
 type DequeueOptions struct {
-	// Max is the most messages to take, up to 100. Default: 1.
+	// Max is the maximum number of messages, up to 100. Default: 1.
 	Max int
-	// Wait says how long to wait for a first message, up to 10 min: not at all by default.
+	// Wait is how long to wait for the first message, and may be [Forever]. Default: 0.
 	Wait time.Duration
-	// Lease is for how long the messages are hidden from others. Default: 30 s.
+	// Lease is how long the messages are hidden from other consumers. Default: 30 s.
 	Lease time.Duration
 }
 
-// Dequeue takes messages, which are the caller's until their leases end: nothing renews them, as [Queue.Consume] does.
-// If none comes in time there are none in the answer.
-func (q *Queue) Dequeue(ctx context.Context, options *DequeueOptions) ([]*Message, error) {
-	if ctx.Err() != nil {
-		return nil, ctx.Err()
+// Dequeue leases messages, and returns none if the wait elapses. Unlike [Queue.Consume], it does not extend their leases.
+func (q *Queue) Dequeue(ctx context.Context, options ...*DequeueOptions) ([]*Message, error) {
+	defer q.client.leases.begin()()
+	o := optionsOf(options)
+	ttl := orDefault(o.Lease, defaultMessageLease)
+	call := q.post("dequeue", Object{"max": orDefault(o.Max, 1), "leaseMs": option("Lease", ttl), "owner": q.client.owner}, o.Wait)
+	call.onAbandoned = q.returnAbandoned
+	call.isEmpty = func(result response) bool {
+		messages, err := readMessages(result, 0, 0)
+		return err == nil && len(messages) == 0
 	}
-	o := valueOf(options)
-	lease := either(o.Lease, 30*time.Second)
-	body := Object{"max": either(o.Max, 1), "waitMs": o.Wait.Milliseconds(), "leaseMs": lease.Milliseconds(), "owner": q.owner}
-	call := q.post("dequeue", body, o.Wait)
-	// The answer does not say how long it was held back, so the leases count from before the request. If that took long,
-	// they are extended first.
-	takenAt := now()
-	reply, err := ask[dequeued](ctx, q.holding.caller, call)
+	// The response does not say when the leases began, so they are counted from before the request. After a long wait that leaves too
+	// little time, so they are extended first.
+	start := now()
+	result, err := q.client.requester.send(ctx, call)
 	if err != nil {
-		if ctx.Err() != nil {
-			q.holding.later(func() { q.withdraw(call) })
-		}
 		return nil, err
 	}
-	ends := map[string]time.Duration{}
-	for _, message := range reply.Messages {
-		ends[message.LeaseID] = takenAt + lease
+	messages, err := readMessages(result, start, ttl)
+	if len(messages) == 0 || now()-start <= ttl/10 {
+		return messages, err
 	}
-	if len(ends) > 0 && now()-takenAt > lease/10 {
-		if ends, err = q.extend(ctx, idsOf(reply.Messages), lease, 0); err != nil {
-			q.holding.later(func() { q.withdraw(call) })
-			return nil, err
+	extended, err := q.extend(ctx, leaseIDs(messages), ttl, 0)
+	if err != nil {
+		q.returnAbandoned(func() (response, error) { return result, nil })
+		return nil, err
+	}
+	var held []*Message
+	for _, message := range messages {
+		if expiry, ok := extended[message.LeaseID()]; ok {
+			message.lease.expiry = expiry
+			held = append(held, message)
 		}
 	}
-	var messages []*Message
-	for _, message := range reply.Messages {
-		if end, isHeld := ends[message.LeaseID]; isHeld {
-			message.lease = &Lease{id: message.LeaseID, ttl: lease, end: end, release: func(*Lease) {}}
-			messages = append(messages, message)
+	return held, nil
+}
+
+func readMessages(result response, leasedAt, ttl time.Duration) ([]*Message, error) {
+	var reply struct {
+		Messages []struct {
+			Message
+			LeaseID string
 		}
+	}
+	if err := result.decode(&reply); err != nil {
+		return nil, err
+	}
+	messages := make([]*Message, len(reply.Messages))
+	for i := range reply.Messages {
+		delivery := &reply.Messages[i]
+		delivery.lease = &Lease{id: NewSecret(delivery.LeaseID), ttl: ttl, expiry: leasedAt + ttl}
+		messages[i] = &delivery.Message
 	}
 	return messages, nil
 }
 
-type dequeued struct{ Messages []*Message }
-
-// Ack removes messages, since the work is done. It fails with [ErrLeaseLost] if it came too late for one of them.
+// Ack acknowledges messages, which deletes them. It fails with [ErrLeaseLost] if the lease of any of them had expired.
 func (q *Queue) Ack(ctx context.Context, messages ...*Message) error {
-	return q.finish(ctx, "ack", Object{}, messages)
+	return q.settle(ctx, "ack", Object{}, messages)
 }
 
-// Nack gives messages back. After the delay they are delivered again.
-func (q *Queue) Nack(ctx context.Context, delay time.Duration, messages ...*Message) error {
-	return q.finish(ctx, "nack", Object{"delayMs": delay.Milliseconds()}, messages)
+// Nack returns messages to the queue. They are redelivered after the queue's backoff.
+func (q *Queue) Nack(ctx context.Context, messages ...*Message) error {
+	return q.settle(ctx, "nack", Object{}, messages)
 }
 
-func (q *Queue) finish(ctx context.Context, verb string, body Object, messages []*Message) error {
-	body["leaseIds"] = idsOf(messages)
-	reply, err := ask[struct{ Lost []string }](ctx, q.holding.caller, q.post(verb, body, 0))
+// NackAfter is like [Queue.Nack], but the given delay replaces the queue's backoff.
+func (q *Queue) NackAfter(ctx context.Context, delay time.Duration, messages ...*Message) error {
+	return q.settle(ctx, "nack", Object{"delayMs": delay.Milliseconds()}, messages)
+}
+
+func (q *Queue) settle(ctx context.Context, operation string, body Object, messages []*Message) error {
+	body["leaseIds"] = leaseIDs(messages)
+	call := q.post(operation, body, 0)
+	call.retryTooMany = true
+	reply, err := sendJSON[struct{ Lost []string }](ctx, q.client.requester, call)
 	for _, message := range messages {
-		message.lease.Release()
+		message.lease.beginRelease(ErrReleased)
 	}
 	if err == nil && len(reply.Lost) > 0 {
 		return ErrLeaseLost
@@ -134,86 +153,91 @@ func (q *Queue) finish(ctx context.Context, verb string, body Object, messages [
 	return err
 }
 
-// extend makes leases begin anew, and returns until when each lasts that is not lost.
-func (q *Queue) extend(ctx context.Context, ids []string, lease time.Duration, unanswered int) (map[string]time.Duration, error) {
-	body, err := json.Marshal(Object{"leaseIds": ids, "leaseMs": lease.Milliseconds()})
-	if err != nil {
-		return nil, err
-	}
-	var reply struct{ Lost []string }
-	given, err := q.holding.sendOnce(ctx, unkeyed(http.MethodPost, q.path("extend"), body, 0), answerTime, unanswered)
+// extend restarts the leases of messages with a single attempt.
+func (q *Queue) extend(ctx context.Context, ids []string, ttl time.Duration, inFlight int) (expiries, error) {
+	call := idempotentPost(q.path("extend"), Object{"leaseIds": ids, "leaseMs": ttl.Milliseconds()})
+	result, err := q.client.requester.sendOnce(ctx, call, inFlight)
 	if errors.Is(err, ErrLeaseLost) {
 		return nil, nil
 	}
+	var reply struct{ Lost []string }
 	if err == nil {
-		err = given.into(&reply)
+		err = result.decode(&reply)
 	}
-	ends := map[string]time.Duration{}
+	extended := expiries{}
 	for _, id := range ids {
-		ends[id] = given.sentAt + lease
+		extended[id] = result.sentAt + ttl
 	}
 	for _, id := range reply.Lost {
-		delete(ends, id)
+		delete(extended, id)
 	}
-	return ends, err
+	return extended, err
 }
 
-// withdraw gives back what a caller may have got in the moment in which it left. The same request, which does not wait
-// any more, tells.
-func (q *Queue) withdraw(call call) {
-	reply, err := ask[dequeued](context.Background(), q.holding.caller, call.waiting(0))
-	if err == nil && len(reply.Messages) > 0 {
-		_ = q.holding.do(context.Background(), q.post("nack", Object{"leaseIds": idsOf(reply.Messages)}, 0))
-	}
+// returnAbandoned returns messages to the queue that were leased but will not reach the caller.
+func (q *Queue) returnAbandoned(replay func() (response, error)) {
+	q.client.leases.inBackground(func() {
+		// If any step fails, the messages are redelivered when their leases expire.
+		result, err := replay()
+		if err != nil {
+			return
+		}
+		if messages, _ := readMessages(result, 0, 0); len(messages) > 0 {
+			ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
+			defer cancel()
+			_ = q.NackAfter(ctx, 0, messages...)
+		}
+	})
 }
 
-// State says how many messages there are.
-func (q *Queue) State(ctx context.Context) (QueueState, error) {
-	return ask[QueueState](ctx, q.holding.caller, q.get(0))
+// Get returns the queue's message counts.
+func (q *Queue) Get(ctx context.Context) (QueueState, error) {
+	return sendJSON[QueueState](ctx, q.client.requester, q.get(0))
 }
 
-// Pause hands out no more messages, to nobody, until [Queue.Resume]. The queue takes messages all the while.
+// Pause stops delivery to all consumers until [Queue.Resume] is called. The queue still accepts messages.
 func (q *Queue) Pause(ctx context.Context, reason string) error {
-	return q.holding.do(ctx, change(http.MethodPost, withQuery(q.path("pause"), "reason", reason), nil, 0))
+	return q.client.requester.do(ctx, write(http.MethodPost, withQuery(q.path("pause"), "reason", reason), nil, 0))
 }
 
-// Resume ends a pause.
+// Resume resumes delivery after [Queue.Pause].
 func (q *Queue) Resume(ctx context.Context, reason string) error {
-	return q.holding.do(ctx, change(http.MethodPost, withQuery(q.path("resume"), "reason", reason), nil, 0))
+	return q.client.requester.do(ctx, write(http.MethodPost, withQuery(q.path("resume"), "reason", reason), nil, 0))
 }
 
-// QueueSettings are those of a queue. What is left out has its default.
+// QueueSettings is the argument of [Queue.Set]. Fields with a zero value get the service's default.
 type QueueSettings struct {
-	// MaxLength is the most messages it can have.
+	// MaxLength is the maximum number of messages.
 	MaxLength int
 	// MaxDeliveries is how often a message is delivered before it becomes a dead letter.
 	MaxDeliveries int
-	// Backoff is how long a message stays hidden after its first delivery has failed, doubled after each further one up
-	// to MaxBackoff.
+	// Backoff is the delay after a message's first failed delivery. It doubles with each further failure, up to MaxBackoff.
+	// Default: 0, so a failed message is redelivered at once.
 	Backoff, MaxBackoff time.Duration
-	// OnDeadLetter is continue or stop: what a dead letter means for its group.
+	// OnDeadLetter is "continue" or "stop": whether a dead letter blocks the later messages of its group.
 	OnDeadLetter string
-	// Deduplicate is window or until-acked: for how long a deduplication key keeps other messages out.
+	// Deduplicate is "window" or "until-acked": how long a deduplication key applies.
 	Deduplicate string
-	// DeduplicationWindow is for how long a deduplication key is remembered.
+	// DeduplicationWindow is the duration for "window".
 	DeduplicationWindow time.Duration
 }
 
-// Set changes the settings.
+// Set sets the queue's settings, and creates the queue if necessary.
 func (q *Queue) Set(ctx context.Context, settings QueueSettings) (QueueState, error) {
-	return ask[QueueState](ctx, q.holding.caller, q.put(given(Object{
+	return sendJSON[QueueState](ctx, q.client.requester, q.put(omitZero(Object{
 		"maxLength": settings.MaxLength, "maxDeliveries": settings.MaxDeliveries,
-		"backoffMs": settings.Backoff, "maxBackoffMs": settings.MaxBackoff,
-		"onDeadLetter": settings.OnDeadLetter, "deduplicate": settings.Deduplicate, "deduplicationWindowMs": settings.DeduplicationWindow,
+		"backoffMs": option("Backoff", settings.Backoff), "maxBackoffMs": option("MaxBackoff", settings.MaxBackoff),
+		"onDeadLetter": settings.OnDeadLetter, "deduplicate": settings.Deduplicate,
+		"deduplicationWindowMs": option("DeduplicationWindow", settings.DeduplicationWindow),
 	})))
 }
 
-// Remove removes the queue with all its messages.
+// Remove deletes the queue and all its messages.
 func (q *Queue) Remove(ctx context.Context, reason string) error {
 	return q.remove(ctx, "reason", reason)
 }
 
-// QueueState is what everybody sees of a queue.
+// QueueState is the result of [Queue.Get].
 type QueueState struct {
 	Name         string `json:"name"`
 	Ready        int    `json:"ready"`

@@ -3,6 +3,9 @@ package lockservice_test
 import (
 	"context"
 	"errors"
+	"os"
+	"os/exec"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -10,17 +13,17 @@ import (
 	"lockservice"
 )
 
-func TestAConsumerWorksOnSeveralMessagesAtOnceAndFinishesThem(t *testing.T) {
+func TestConsumeRunsHandlersConcurrentlyAndWaitsForThem(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("letters")
 	if ids := must(queue.EnqueueAll(ctx, 1, 2, 3))(t); len(ids) != 3 {
 		t.Fatal(ids)
 	}
 	consuming, stop := context.WithCancel(ctx)
-	var atWork, done int32
+	var running, done int32
 	err := queue.Consume(consuming, func(ctx context.Context, message *lockservice.Message) error {
-		// The last one stops the consumer while all are at work.
-		if atomic.AddInt32(&atWork, 1) == 3 {
+		// The third handler stops the consumer while all three are running.
+		if atomic.AddInt32(&running, 1) == 3 {
 			stop()
 		}
 		<-consuming.Done()
@@ -32,15 +35,15 @@ func TestAConsumerWorksOnSeveralMessagesAtOnceAndFinishesThem(t *testing.T) {
 	if err != nil || done != 3 {
 		t.Errorf("%d are done: %v", done, err)
 	}
-	if state := must(queue.State(ctx))(t); state.Ready+state.Leased+state.Delayed != 0 {
+	if state := must(queue.Get(ctx))(t); state.Ready+state.Leased+state.Delayed != 0 {
 		t.Errorf("%+v", state)
 	}
 }
 
-func TestAMessageWhoseHandlerFailsComesBack(t *testing.T) {
+func TestMessageIsRedeliveredAfterHandlerFails(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("failing")
-	must(queue.Enqueue(ctx, map[string]string{"to": "anna"}, nil))(t)
+	must(queue.Enqueue(ctx, map[string]string{"to": "anna"}))(t)
 	consuming, stop := context.WithCancel(ctx)
 	var failures []error
 	var counts []int
@@ -56,18 +59,18 @@ func TestAMessageWhoseHandlerFailsComesBack(t *testing.T) {
 		stop()
 		return nil
 	}, &lockservice.ConsumeOptions{
-		Pause:   time.Millisecond,
-		OnError: func(err error, _ *lockservice.Message) { failures = append(failures, err) },
+		RetryDelay: time.Millisecond,
+		OnError:    func(err error, _ *lockservice.Message) { failures = append(failures, err) },
 	})
 	if err != nil || len(failures) != 1 || len(counts) != 2 || counts[1] != 2 {
 		t.Errorf("%v, %v, %v", err, failures, counts)
 	}
 }
 
-func TestAMessageIsRenewedWhileItsHandlerWorks(t *testing.T) {
+func TestMessageLeaseIsExtendedWhileHandlerRuns(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("long")
-	must(queue.Enqueue(ctx, "long", nil))(t)
+	must(queue.Enqueue(ctx, "long"))(t)
 	consuming, stop := context.WithCancel(ctx)
 	err := queue.Consume(consuming, func(ctx context.Context, message *lockservice.Message) error {
 		defer stop()
@@ -78,45 +81,45 @@ func TestAMessageIsRenewedWhileItsHandlerWorks(t *testing.T) {
 		}
 		return nil
 	}, &lockservice.ConsumeOptions{Lease: 10 * time.Second})
-	if state := must(queue.State(ctx))(t); err != nil || state.Leased+state.Ready != 0 {
+	if state := must(queue.Get(ctx))(t); err != nil || state.Leased+state.Ready != 0 {
 		t.Errorf("%+v: %v", state, err)
 	}
 }
 
-func TestAConsumerThatStopsWhileAMessageComesGivesItBack(t *testing.T) {
+func TestConsumerStoppedDuringDequeueReturnsMessage(t *testing.T) {
 	t.Parallel()
 	proxy := newProxy(t)
-	far := connect(proxy.URL)
+	proxied := connect(proxy.URL)
 	consuming, stop := context.WithCancel(ctx)
 	proxy.set(0, time.Hour)
-	must(client.Queue("stopped").Enqueue(ctx, "back", nil))(t)
+	must(client.Queue("stopped").Enqueue(ctx, "back"))(t)
 	ended := make(chan error)
 	go func() {
 		handle := func(context.Context, *lockservice.Message) error { return nil }
-		ended <- far.Queue("stopped").Consume(consuming, handle, &lockservice.ConsumeOptions{Lease: time.Hour})
+		ended <- proxied.Queue("stopped").Consume(consuming, handle, &lockservice.ConsumeOptions{Lease: time.Hour})
 	}()
-	eventually(t, "the message is leased", func() bool { return must(client.Queue("stopped").State(ctx))(t).Leased == 1 })
+	eventually(t, "the message is leased", func() bool { return must(client.Queue("stopped").Get(ctx))(t).Leased == 1 })
 	stop()
 	proxy.set(0, 0)
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
-	messages := must(client.Queue("stopped").Dequeue(ctx, &lockservice.DequeueOptions{Wait: patience}))(t)
+	messages := must(client.Queue("stopped").Dequeue(ctx, &lockservice.DequeueOptions{Wait: timeout}))(t)
 	if len(messages) != 1 {
 		t.Fatal(messages)
 	}
 	if err := client.Queue("stopped").Ack(ctx, messages...); err != nil {
 		t.Error(err)
 	}
-	far.Close()
+	proxied.Close()
 }
 
-func TestAnAcknowledgementThatComesTooLateIsTold(t *testing.T) {
+func TestLateAckReturnsErrLeaseLost(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("late")
-	must(queue.Enqueue(ctx, "late", nil))(t)
-	messages := must(queue.Dequeue(ctx, nil))(t)
-	if err := queue.Nack(ctx, 0, messages...); err != nil {
+	must(queue.Enqueue(ctx, "late"))(t)
+	messages := must(queue.Dequeue(ctx))(t)
+	if err := queue.Nack(ctx, messages...); err != nil {
 		t.Fatal(err)
 	}
 	if err := queue.Ack(ctx, messages...); !errors.Is(err, lockservice.ErrLeaseLost) {
@@ -124,7 +127,7 @@ func TestAnAcknowledgementThatComesTooLateIsTold(t *testing.T) {
 	}
 }
 
-func TestStoredMessagesCanBeChanged(t *testing.T) {
+func TestStoredMessagesCanBePostponedRemovedAndPurged(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("stored")
 	ids := must(queue.EnqueueAll(ctx, "a", "b", "c"))(t)
@@ -143,8 +146,8 @@ func TestStoredMessagesCanBeChanged(t *testing.T) {
 	if err := queue.Pause(ctx, "a test"); err != nil {
 		t.Error(err)
 	}
-	if messages := must(queue.Dequeue(ctx, nil))(t); len(messages) != 0 {
-		t.Errorf("A queue that pauses gives %+v", messages)
+	if messages := must(queue.Dequeue(ctx))(t); len(messages) != 0 {
+		t.Errorf("The paused queue delivered %+v", messages)
 	}
 	if err := queue.Resume(ctx, ""); err != nil {
 		t.Error(err)
@@ -157,15 +160,65 @@ func TestStoredMessagesCanBeChanged(t *testing.T) {
 	}
 }
 
-func TestDeadLettersAreDeliveredAgainWhenTheyAreRedriven(t *testing.T) {
+func TestRedriveRequeuesDeadLetters(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("dead")
 	must(queue.Set(ctx, lockservice.QueueSettings{MaxDeliveries: 1}))(t)
-	must(queue.Enqueue(ctx, "a", nil))(t)
-	if err := queue.Nack(ctx, 0, must(queue.Dequeue(ctx, nil))(t)...); err != nil {
+	must(queue.Enqueue(ctx, "a"))(t)
+	if err := queue.Nack(ctx, must(queue.Dequeue(ctx))(t)...); err != nil {
 		t.Error(err)
 	}
 	if redriven := must(queue.Redrive(ctx))(t); redriven != 1 {
 		t.Error(redriven)
+	}
+}
+
+func TestQueueBackoffAppliesUnlessDelayIsGiven(t *testing.T) {
+	t.Parallel()
+	queue := client.Queue("backoff")
+	must(queue.Set(ctx, lockservice.QueueSettings{Backoff: 5 * time.Minute}))(t)
+	must(queue.EnqueueAll(ctx, 1, 2, 3))(t)
+	consuming, stop := context.WithCancel(ctx)
+	defer stop()
+	fail := func(context.Context, *lockservice.Message) error { return errors.New("first line\nsecond line") }
+	expectError(t, queue.Consume(consuming, fail, &lockservice.ConsumeOptions{OnError: func(error, *lockservice.Message) { stop() }}), nil)
+	messages := must(queue.Dequeue(ctx, &lockservice.DequeueOptions{Max: 2}))(t)
+	expectError(t, queue.Nack(ctx, messages[0]), nil)
+	expectError(t, queue.NackAfter(ctx, 0, messages[1]), nil)
+	if state := must(queue.Get(ctx))(t); state.Delayed != 2 || state.Ready != 1 {
+		t.Errorf("%+v", state)
+	}
+}
+
+func TestPanickingHandlerReturnsMessageAndCrashesProcess(t *testing.T) {
+	t.Parallel()
+	must(client.Queue("panic").Enqueue(ctx, 1))(t)
+	child := exec.Command(os.Args[0])
+	child.Env = append(os.Environ(), childMode+"=panic")
+	if output, err := child.CombinedOutput(); err == nil || !strings.Contains(string(output), "panic: handler bug") {
+		t.Errorf("%v: %s", err, output)
+	}
+	if state := must(client.Queue("panic").Get(ctx))(t); state.Ready != 1 {
+		t.Errorf("The message was not returned: %+v", state)
+	}
+}
+
+func runPanicChild() error {
+	handle := func(context.Context, *lockservice.Message) error { panic("handler bug") }
+	return connect().Queue("panic").Consume(ctx, handle, &lockservice.ConsumeOptions{Lease: time.Hour})
+}
+
+func TestInvalidConsumeArgumentsAreRejected(t *testing.T) {
+	t.Parallel()
+	queue := client.Queue("invalid")
+	handle := func(context.Context, *lockservice.Message) error { return nil }
+	for i, err := range []error{
+		queue.Consume(ctx, nil),
+		queue.Consume(ctx, handle, &lockservice.ConsumeOptions{Concurrency: -1}),
+		queue.Consume(ctx, handle, &lockservice.ConsumeOptions{RetryDelay: lockservice.Forever}),
+	} {
+		if err == nil {
+			t.Errorf("Case %d was accepted.", i)
+		}
 	}
 }

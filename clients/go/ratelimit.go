@@ -5,64 +5,63 @@ import (
 	"time"
 )
 
-// A RateLimit counts for all machines together.
+// A RateLimit is a rate limit that is shared by all clients.
 type RateLimit struct {
-	named
+	resource
 	rate Rate
 }
 
-// A Rate is how much a limit allows.
+// A Rate defines a rate limit.
 type Rate struct {
-	// Limit is how much can be taken in each Window, or in each Period.
+	// Limit is the number of units per Window or Period.
 	Limit  int
 	Window time.Duration
-	// Burst is how much can be taken at once after a pause. The limit then refills steadily.
+	// Burst makes the limit a token bucket of this size, which refills continuously.
 	Burst int
-	// Period is day or month, instead of a Window, and begins in the TimeZone: UTC by default.
+	// Period is "day" or "month", and replaces Window. It follows the calendar of TimeZone, which is UTC by default.
 	Period, TimeZone string
 }
 
-// RateLimit returns the rate limit of that name.
+// RateLimit returns a handle for the named rate limit.
 func (c *Client) RateLimit(name string, rate Rate) *RateLimit {
-	return &RateLimit{named{c.holding, "rate-limits", name}, rate}
+	return &RateLimit{resource{c, "rate-limits", name}, rate}
 }
 
-// RateLimits returns the limits that are not full and whose names begin with the prefix.
+// RateLimits lists the recently used limits whose names start with the prefix.
 func (c *Client) RateLimits(ctx context.Context, prefix string) ([]RateLimitState, error) {
-	return list[RateLimitState](ctx, c.holding.caller, "/v1/rate-limits", "prefix", prefix)
+	return list[RateLimitState](ctx, c.requester, "/v1/rate-limits", "prefix", prefix)
 }
 
-// Take takes from the limit. It fails with [ErrRateLimited] if there is too little for all the time to wait, which is
-// 10 min at most.
+// Take consumes cost units. It fails with [ErrRateLimited] if they are not available within the wait, which may be [Forever].
 func (r *RateLimit) Take(ctx context.Context, cost int, wait time.Duration) (RateLimitState, error) {
-	body := given(Object{
-		"limit": r.rate.Limit, "windowMs": r.rate.Window, "burst": r.rate.Burst,
-		"period": r.rate.Period, "timeZone": r.rate.TimeZone, "waitMs": wait,
+	body := omitZero(Object{
+		"limit": r.rate.Limit, "windowMs": option("Window", r.rate.Window), "burst": r.rate.Burst,
+		"period": r.rate.Period, "timeZone": r.rate.TimeZone,
 	})
 	body["cost"] = cost
-	return ask[RateLimitState](ctx, r.holding.caller, r.post("take", body, wait))
+	return sendJSON[RateLimitState](ctx, r.client.requester, r.post("take", body, wait))
 }
 
-// GiveBack returns what was taken and not used.
+// GiveBack refunds unused units.
 func (r *RateLimit) GiveBack(ctx context.Context, cost int) error {
-	return r.holding.do(ctx, r.post("give-back", Object{"cost": cost}, 0))
+	return r.client.requester.do(ctx, r.post("give-back", Object{"cost": cost}, 0))
 }
 
-// State says what is left of the limit.
-func (r *RateLimit) State(ctx context.Context) (RateLimitState, error) {
-	return ask[RateLimitState](ctx, r.holding.caller, r.get(0))
+// Get returns the remaining capacity without consuming any.
+func (r *RateLimit) Get(ctx context.Context) (RateLimitState, error) {
+	return sendJSON[RateLimitState](ctx, r.client.requester, r.get(0))
 }
 
-// Reset forgets what was taken.
+// Reset restores the limit's full capacity.
 func (r *RateLimit) Reset(ctx context.Context, reason string) error {
 	return r.remove(ctx, "reason", reason)
 }
 
-// RateLimitState is what is left of a limit.
+// RateLimitState is the remaining capacity of a rate limit.
 type RateLimitState struct {
 	Name string `json:"name"`
-	// Remaining is how much can be taken at once.
+	// Remaining is the number of units that are available now.
 	Remaining int `json:"remaining"`
-	// ResetMs is when the limit is full again.
+	// ResetMs is the time until the full capacity is available again.
 	ResetMs int64 `json:"resetMs"`
 }

@@ -1,38 +1,60 @@
 package lockservice_test
 
 import (
+	"bufio"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 )
 
-// The programs of the README run as they stand there, each in a new module.
-func TestTheProgramsOfTheReadmeRun(t *testing.T) {
+// The first program enqueues a message. The worker must process it, and then exit cleanly on SIGTERM.
+func TestReadmeProgramsRun(t *testing.T) {
 	t.Parallel()
-	text := string(must(os.ReadFile("README.md"))(t))
-	here := must(os.Getwd())(t)
-	must(client.Queue("mail").Enqueue(ctx, "hello", nil))(t)
-	programs := regexp.MustCompile("(?ms)^```go\n(.*?)^```").FindAllStringSubmatch(text, -1)
-	expected := []string{"part 2 is written with token", `sending "hello"`}
-	if len(programs) != len(expected) {
-		t.Fatalf("There are %d programs.", len(programs))
+	readme := string(must(os.ReadFile("README.md"))(t))
+	programs := regexp.MustCompile("(?ms)^```go\n(package main.*?)^```").FindAllStringSubmatch(readme, -1)
+	if len(programs) != 2 {
+		t.Fatalf("The README has %d programs.", len(programs))
 	}
-	for i, program := range programs {
-		folder := t.TempDir()
-		source := strings.ReplaceAll(program[1], "http://localhost:8080", service.URL)
-		if err := os.WriteFile(filepath.Join(folder, "main.go"), []byte(source), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		for _, arguments := range []string{"mod init program", "mod edit -require lockservice@v0.1.0 -replace lockservice=" + here, "run ."} {
-			command := exec.Command("go", strings.Fields(arguments)...)
-			command.Dir = folder
-			printed, err := command.CombinedOutput()
-			if err != nil || arguments == "run ." && !strings.Contains(string(printed), expected[i]) {
-				t.Fatalf("go %s: %v\n%s", arguments, err, printed)
-			}
+	if output := must(exec.Command(build(t, programs[0][1])).Output())(t); !strings.HasPrefix(string(output), "Fencing token ") {
+		t.Errorf("The first program printed %q.", output)
+	}
+
+	worker := exec.Command(build(t, programs[1][1]))
+	output := must(worker.StdoutPipe())(t)
+	if err := worker.Start(); err != nil {
+		t.Fatal(err)
+	}
+	line, _ := bufio.NewReader(output).ReadString('\n')
+	_ = worker.Process.Signal(syscall.SIGTERM)
+	if err := worker.Wait(); err != nil || line != "Sending invoice 1\n" {
+		t.Errorf("The worker printed %q: %v", line, err)
+	}
+	if state := must(client.Queue("mail").Get(ctx))(t); state.Ready+state.Leased != 0 {
+		t.Errorf("The message was not acknowledged: %+v", state)
+	}
+}
+
+// build compiles a program in a new module, and returns the path of the executable.
+func build(t *testing.T, source string) string {
+	directory := t.TempDir()
+	source = strings.ReplaceAll(source, "http://localhost:8080", service.URL)
+	if err := os.WriteFile(filepath.Join(directory, "main.go"), []byte(source), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, arguments := range [][]string{
+		{"mod", "init", "program"},
+		{"mod", "edit", "-require", "lockservice@v0.1.0", "-replace", "lockservice=" + must(os.Getwd())(t)},
+		{"build"},
+	} {
+		command := exec.Command("go", arguments...)
+		command.Dir = directory
+		if output, err := command.CombinedOutput(); err != nil {
+			t.Fatalf("go %v: %v\n%s", arguments, err, output)
 		}
 	}
+	return filepath.Join(directory, "program")
 }

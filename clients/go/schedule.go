@@ -3,51 +3,63 @@ package lockservice
 import (
 	"context"
 	"encoding/json"
+	"net/http"
 	"time"
 )
 
-// A Schedule puts a message into a queue at each of its times.
-type Schedule struct{ named }
+// A Schedule enqueues a message at fixed intervals or at the times of a cron expression.
+type Schedule struct{ resource }
 
-// Schedule returns the schedule of that name.
+// Schedule returns a handle for the named schedule.
 func (c *Client) Schedule(name string) *Schedule {
-	return &Schedule{named{c.holding, "schedules", name}}
+	return &Schedule{resource{c, "schedules", name}}
 }
 
-// Schedules returns the schedules whose names begin with the prefix.
+// Schedules lists the schedules whose names start with the prefix.
 func (c *Client) Schedules(ctx context.Context, prefix string) ([]ScheduleState, error) {
-	return list[ScheduleState](ctx, c.holding.caller, "/v1/schedules", "prefix", prefix)
+	return list[ScheduleState](ctx, c.requester, "/v1/schedules", "prefix", prefix)
 }
 
-// ScheduleOptions say when the messages come: Cron or Every is required.
+// ScheduleOptions defines when a schedule runs. Either Cron or Every is required.
 type ScheduleOptions struct {
-	// Cron is a cron expression, whose times are those of the TimeZone: UTC by default.
+	// Cron is a cron expression in TimeZone, which is UTC by default.
 	Cron, TimeZone string
-	// Every is the interval between two messages.
+	// Every is the interval between runs.
 	Every time.Duration
-	// Missed says what to do about times that came while the service was away: once enqueues one message for all of
-	// them, skip none. Default: once.
+	// Missed handles runs that were missed during an outage: "once", the default, enqueues one message for all of them, and "skip" none.
 	Missed string
 }
 
-// Set makes the schedule, or changes it.
+// Set creates or replaces the schedule.
 func (s *Schedule) Set(ctx context.Context, queue string, body any, options ScheduleOptions) (ScheduleState, error) {
-	request := given(Object{"cron": options.Cron, "timeZone": options.TimeZone, "everyMs": options.Every, "missed": options.Missed})
+	request := omitZero(Object{
+		"cron": options.Cron, "timeZone": options.TimeZone, "everyMs": option("Every", options.Every), "missed": options.Missed,
+	})
 	request["queue"], request["message"] = queue, Object{"body": body}
-	return ask[ScheduleState](ctx, s.holding.caller, s.put(request))
+	return sendJSON[ScheduleState](ctx, s.client.requester, s.put(request))
 }
 
-// State says when the next message comes.
-func (s *Schedule) State(ctx context.Context) (ScheduleState, error) {
-	return ask[ScheduleState](ctx, s.holding.caller, s.get(0))
+// Get returns the schedule and its next run time.
+func (s *Schedule) Get(ctx context.Context) (ScheduleState, error) {
+	return sendJSON[ScheduleState](ctx, s.client.requester, s.get(0))
 }
 
-// Remove removes the schedule.
+// Pause stops the schedule until [Schedule.Resume] is called.
+func (s *Schedule) Pause(ctx context.Context, reason string) error {
+	return s.client.requester.do(ctx, write(http.MethodPost, withQuery(s.path("pause"), "reason", reason), nil, 0))
+}
+
+// Resume continues with the next future run. Runs that fell into the pause are dropped.
+func (s *Schedule) Resume(ctx context.Context, reason string) error {
+	return s.client.requester.do(ctx, write(http.MethodPost, withQuery(s.path("resume"), "reason", reason), nil, 0))
+}
+
+// Remove deletes the schedule.
 func (s *Schedule) Remove(ctx context.Context, reason string) error {
 	return s.remove(ctx, "reason", reason)
 }
 
-// ScheduleState is what everybody sees of a schedule.
+// ScheduleState is the result of [Schedule.Get].
 type ScheduleState struct {
 	Name     string     `json:"name"`
 	Queue    string     `json:"queue"`
@@ -56,13 +68,28 @@ type ScheduleState struct {
 	TimeZone string     `json:"timeZone"`
 	EveryMs  int64      `json:"everyMs"`
 	Missed   string     `json:"missed"`
-	NextAt   time.Time  `json:"nextAt"`
-	// LastAt is nil, and LastMessageID empty, if there was no message yet.
+	// State is active, paused, suspended or invalid. Error explains the last two.
+	State string `json:"state"`
+	Error string `json:"error"`
+	// Principal last set the schedule. It is empty without authentication.
+	Principal string `json:"principal"`
+	// NextAt is nil unless the schedule is active.
+	NextAt *time.Time `json:"nextAt"`
+	// LastAt is nil, and LastMessageID is empty, until the first message has been enqueued.
 	LastAt        *time.Time `json:"lastAt"`
 	LastMessageID string     `json:"lastMessageId"`
+	// SkippedRuns counts the runs that enqueued no message. LastSkipped is nil if there were none.
+	SkippedRuns int64       `json:"skippedRuns"`
+	LastSkipped *SkippedRun `json:"lastSkipped"`
 }
 
-// NewMessage is what a schedule enqueues.
+// A SkippedRun enqueued no message. Reason is missed, duplicate, queue-full or quota-exceeded.
+type SkippedRun struct {
+	At     time.Time `json:"at"`
+	Reason string    `json:"reason"`
+}
+
+// NewMessage is the message that a schedule enqueues.
 type NewMessage struct {
 	Body json.RawMessage `json:"body"`
 }

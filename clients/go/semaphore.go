@@ -5,98 +5,100 @@ import (
 	"time"
 )
 
-// A Semaphore gives out a limited number of permits. A pool also says which one is whose.
-type Semaphore struct {
-	named
-	owner string
-}
+// A Semaphore grants a limited number of permits. A pool is a semaphore whose permits have names; see [Lease.Members].
+type Semaphore struct{ resource }
 
-// Semaphore returns the semaphore of that name.
+// Semaphore returns a handle for the named semaphore.
 func (c *Client) Semaphore(name string) *Semaphore {
-	return &Semaphore{named{c.holding, "semaphores", name}, c.owner}
+	return &Semaphore{resource{c, "semaphores", name}}
 }
 
-// Semaphores returns the semaphores whose names begin with the prefix.
+// Semaphores lists the semaphores whose names start with the prefix.
 func (c *Client) Semaphores(ctx context.Context, prefix string) ([]SemaphoreState, error) {
-	return list[SemaphoreState](ctx, c.holding.caller, "/v1/semaphores", "prefix", prefix)
+	return list[SemaphoreState](ctx, c.requester, "/v1/semaphores", "prefix", prefix)
 }
 
-// SemaphoreOptions say how permits are acquired.
+// SemaphoreOptions configures how permits are acquired.
 type SemaphoreOptions struct {
-	// Permits is how many to take. Default: 1.
+	// Permits is the number of permits to acquire. Default: 1.
 	Permits int
-	// Limit is how many there are. It makes the semaphore, for as long as anybody uses it.
+	// Limit is the total number of permits. It creates a temporary semaphore, which exists while it has holders or waiters.
 	Limit int
-	// TTL is how long the lease lasts if this process dies. Default: 30 s.
+	// TTL is how long the lease lasts without renewal, for example if this process dies. Default: 30 s.
 	TTL time.Duration
-	// Wait says how long to wait for other holders: not at all by default, or [Forever].
+	// Wait limits the wait. By default, the call waits until its context ends.
 	Wait time.Duration
-	// Priority from 0 to 9 lets the caller go before others who wait.
+	// Priority is from 0 to 9. Waiters with a higher priority are served first.
 	Priority int
-	// Metadata is for everybody who looks at the semaphore.
+	// Metadata is visible to every client that reads the holders.
 	Metadata map[string]string
 }
 
-// Acquire takes permits, and holds them until the lease is released. It fails with [ErrNoPermits] if too few were free
-// for all the time to wait.
-func (s *Semaphore) Acquire(ctx context.Context, options *SemaphoreOptions) (*Lease, error) {
-	o := valueOf(options)
-	body := given(Object{
-		"owner": s.owner, "permits": o.Permits, "limit": o.Limit, "ttlMs": o.TTL, "priority": o.Priority, "metadata": o.Metadata,
+// Acquire waits until it gets the permits or the context ends, and retries through outages. It fails with [ErrNoPermits] if the Wait
+// option elapses.
+func (s *Semaphore) Acquire(ctx context.Context, options ...*SemaphoreOptions) (*Lease, error) {
+	o := optionsOf(options)
+	return s.acquire(ctx, o, orDefault(o.Wait, Forever))
+}
+
+// TryAcquire is like [Semaphore.Acquire], but fails with [ErrNoPermits] at once if too few permits are free.
+func (s *Semaphore) TryAcquire(ctx context.Context, options ...*SemaphoreOptions) (*Lease, error) {
+	return s.acquire(ctx, optionsOf(options), 0)
+}
+
+func (s *Semaphore) acquire(ctx context.Context, o SemaphoreOptions, wait time.Duration) (*Lease, error) {
+	body := omitZero(Object{
+		"owner": s.client.owner, "permits": o.Permits, "limit": o.Limit, "ttlMs": option("TTL", o.TTL),
+		"priority": o.Priority, "metadata": o.Metadata,
 	})
-	var permits struct{ Members []string }
-	lease, err := s.holding.acquire(ctx, s.path("acquire"), body, o.Wait, &permits)
-	if err == nil {
-		lease.members = permits.Members
-	}
-	return lease, err
+	return s.client.leases.acquire(ctx, s.path("acquire"), body, wait)
 }
 
-// State says who holds permits, and who waits.
-func (s *Semaphore) State(ctx context.Context) (SemaphoreState, error) {
-	return ask[SemaphoreState](ctx, s.holding.caller, s.get(0))
+// Get returns the semaphore's limit, holders and waiters.
+func (s *Semaphore) Get(ctx context.Context) (SemaphoreState, error) {
+	return sendJSON[SemaphoreState](ctx, s.client.requester, s.get(0))
 }
 
-// Set makes a semaphore that stays, or changes its limit.
+// Set creates a permanent semaphore or changes its limit.
 func (s *Semaphore) Set(ctx context.Context, limit int) (SemaphoreState, error) {
-	return ask[SemaphoreState](ctx, s.holding.caller, s.put(Object{"limit": limit}))
+	return sendJSON[SemaphoreState](ctx, s.client.requester, s.put(Object{"limit": limit}))
 }
 
-// SetMembers makes a pool that stays, or changes it.
+// SetMembers creates a permanent pool or changes its members.
 func (s *Semaphore) SetMembers(ctx context.Context, members ...string) (SemaphoreState, error) {
-	return ask[SemaphoreState](ctx, s.holding.caller, s.put(Object{"members": members}))
+	return sendJSON[SemaphoreState](ctx, s.client.requester, s.put(Object{"members": members}))
 }
 
-// Remove removes the semaphore, unless somebody uses it.
+// Remove deletes the semaphore, and fails if it is in use.
 func (s *Semaphore) Remove(ctx context.Context, reason string) error {
 	return s.remove(ctx, "reason", reason)
 }
 
-// ForceRelease removes the semaphore, and ends all leases on it.
+// ForceRelease deletes the semaphore and revokes all its leases.
 func (s *Semaphore) ForceRelease(ctx context.Context, reason string) error {
 	return s.remove(ctx, "force", "true", "reason", reason)
 }
 
-// Events hands what happens to the semaphore to a function, until that fails or the context is done. The latter is no
-// error.
-func (s *Semaphore) Events(ctx context.Context, handle func(Event) error) error {
-	return s.events(ctx, handle)
+// Watch calls handle with the semaphore's state and then with each change. It reconnects through outages, and returns handle's first
+// error, or nil when the context ends.
+func (s *Semaphore) Watch(ctx context.Context, handle func(Event) error) error {
+	return s.watch(ctx, handle)
 }
 
-// SemaphoreState is what everybody sees of a semaphore.
+// SemaphoreState is the result of [Semaphore.Get].
 type SemaphoreState struct {
 	Name      string         `json:"name"`
 	Limit     int            `json:"limit"`
 	Available int            `json:"available"`
 	Holders   []PermitHolder `json:"holders"`
-	// Waiters are missing in lists.
+	// Waiters is empty in lists.
 	Waiters     []PermitWaiter `json:"waiters"`
 	QueueLength int            `json:"queueLength"`
-	// Members are those of a pool.
+	// Members names the permits of a pool.
 	Members []string `json:"members"`
 }
 
-// PermitHolder is who holds permits.
+// PermitHolder describes a holder of permits.
 type PermitHolder struct {
 	Owner        string            `json:"owner"`
 	Permits      int               `json:"permits"`
@@ -107,7 +109,7 @@ type PermitHolder struct {
 	Metadata     map[string]string `json:"metadata"`
 }
 
-// PermitWaiter is who waits for permits.
+// PermitWaiter describes a client that is waiting for permits.
 type PermitWaiter struct {
 	Position  int    `json:"position"`
 	Owner     string `json:"owner"`

@@ -3,8 +3,10 @@ package lockservice_test
 import (
 	"bytes"
 	"context"
+	"flag"
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -17,24 +19,33 @@ import (
 	"lockservice/lockservicetest"
 )
 
-// Whatever happens at all has happened by then, on a slow machine too.
-const patience = 90 * time.Second
+// timeout is generous, because other tests may be competing for the CPU.
+const timeout = 90 * time.Second
 
-// One service is there for all tests. Each takes names of its own.
+// childMode is the environment variable that makes the test binary act as the child process of a test.
+const childMode = "LOCKSERVICE_TEST_CHILD"
+
+// All tests share one service, and each uses its own resource names.
 var (
 	service *lockservicetest.Service
 	client  *lockservice.Client
 	ctx     = context.Background()
 )
 
-// LOCKSERVICE_TEST_COMMAND starts the service; by default the repository's own script does.
+// LOCKSERVICE_TEST_COMMAND starts the service. The default is dotnet run.
 func TestMain(m *testing.M) {
-	if isHolder() {
-		os.Exit(hold())
+	children := map[string]func() error{"paused": runPausedChild, "clock": runClockChild, "proxy": runProxyChild, "panic": runPanicChild}
+	if child := children[os.Getenv(childMode)]; child != nil {
+		if err := child(); err != nil {
+			log.Fatal(err)
+		}
+		return
 	}
+	// The tests spend most of their time waiting, so run more of them in parallel than there are processors.
+	_ = flag.Set("test.parallel", "16")
 	command := os.Getenv("LOCKSERVICE_TEST_COMMAND")
 	if command == "" {
-		command = "../../deploy/run.sh"
+		command = "dotnet run --no-launch-profile --project ../../src/LockService.Api"
 	}
 	var err error
 	if service, err = lockservicetest.Start("sh", "-c", "exec "+command); err != nil {
@@ -50,14 +61,14 @@ func TestMain(m *testing.M) {
 }
 
 func connect(urls ...string) *lockservice.Client {
-	client, err := lockservice.New(&lockservice.Options{URLs: urls, RetryTimeout: patience})
+	client, err := lockservice.New(&lockservice.Options{URLs: urls, RetryTimeout: timeout})
 	if err != nil {
 		panic(err)
 	}
 	return client
 }
 
-// must fails the test unless a call succeeded.
+// must returns the value, or fails the test if there is an error.
 func must[T any](value T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
@@ -68,23 +79,23 @@ func must[T any](value T, err error) func(*testing.T) T {
 	}
 }
 
-// eventually waits until something is the case.
+// eventually waits for a condition.
 func eventually(t *testing.T, what string, isTrue func() bool) {
 	t.Helper()
-	for end := time.Now().Add(patience); !isTrue(); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(timeout); !isTrue(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("It never came about that %s.", what)
+			t.Fatalf("Timed out waiting until %s.", what)
 		}
 	}
 }
 
-// A proxy lies between client and service, and loses or delays answers.
+// A proxy forwards requests to the service, and drops or delays its responses.
 type proxy struct {
 	*httptest.Server
-	mu    sync.Mutex
-	loses int
-	delay time.Duration
-	keys  []string
+	mu     sync.Mutex
+	toDrop int
+	delay  time.Duration
+	keys   []string
 }
 
 func newProxy(t *testing.T) *proxy {
@@ -98,15 +109,15 @@ func newProxy(t *testing.T) *proxy {
 	return p
 }
 
-// set says how many answers are lost from now on, and how long each is held back.
-func (p *proxy) set(loses int, delay time.Duration) {
+// set sets the number of responses to drop, and the delay of each response.
+func (p *proxy) set(toDrop int, delay time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.loses, p.delay = loses, delay
+	p.toDrop, p.delay = toDrop, delay
 }
 
-// asked returns the idempotency keys of all requests.
-func (p *proxy) asked() []string {
+// received returns the idempotency keys of all requests.
+func (p *proxy) received() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return append([]string{}, p.keys...)
@@ -139,8 +150,8 @@ func (p *proxy) isLost(ctx context.Context) bool {
 	for start := time.Now(); ; time.Sleep(10 * time.Millisecond) {
 		p.mu.Lock()
 		isOver := time.Since(start) >= p.delay || ctx.Err() != nil
-		if isOver && p.loses > 0 {
-			p.loses--
+		if isOver && p.toDrop > 0 {
+			p.toDrop--
 			p.mu.Unlock()
 			return true
 		}
@@ -151,7 +162,7 @@ func (p *proxy) isLost(ctx context.Context) bool {
 	}
 }
 
-// deadAddress is one at which nobody listens.
+// deadAddress returns a URL that refuses connections.
 func deadAddress(t *testing.T) string {
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))(t)
 	listener.Close()

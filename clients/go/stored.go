@@ -7,48 +7,49 @@ import (
 	"time"
 )
 
-// StoredMessage is a message in a queue.
+// A StoredMessage is a message that was read without leasing it.
 type StoredMessage struct {
 	MessageID string `json:"messageId"`
-	// State is ready, delayed, leased or dead.
+	// State is "ready", "delayed", "leased" or "dead".
 	State         string          `json:"state"`
 	Body          json.RawMessage `json:"body"`
 	Priority      int             `json:"priority"`
 	DeliveryCount int             `json:"deliveryCount"`
 	EnqueuedAt    time.Time       `json:"enqueuedAt"`
+	// ScheduledAt is the time of the run that enqueued the message, or nil if no schedule did.
+	ScheduledAt *time.Time `json:"scheduledAt"`
 }
 
-// Messages returns those that are ready, delayed, leased or dead; all if the state is empty.
+// Messages lists the messages in the state "ready", "delayed", "leased" or "dead", or all messages if state is empty.
 func (q *Queue) Messages(ctx context.Context, state string) ([]StoredMessage, error) {
-	return list[StoredMessage](ctx, q.holding.caller, q.path("messages"), "state", state)
+	return list[StoredMessage](ctx, q.client.requester, q.path("messages"), "state", state)
 }
 
-// Message returns one by its id. It fails with [ErrNotFound] if that is done.
+// Message returns one message. It fails with [ErrNotFound] if the message has been acknowledged or removed.
 func (q *Queue) Message(ctx context.Context, id string) (StoredMessage, error) {
-	return ask[StoredMessage](ctx, q.holding.caller, get(q.path("messages", id), 0))
+	return sendJSON[StoredMessage](ctx, q.client.requester, get(q.path("messages", id), 0))
 }
 
-// Postpone delivers a message after that time, also a dead letter.
+// Postpone schedules a message or dead letter for delivery after the delay.
 func (q *Queue) Postpone(ctx context.Context, id string, delay time.Duration, reason string) error {
 	path := withQuery(q.path("messages", id), "reason", reason)
-	return q.holding.do(ctx, change(http.MethodPatch, path, Object{"delayMs": delay.Milliseconds()}, 0))
+	return q.client.requester.do(ctx, write(http.MethodPatch, path, Object{"delayMs": delay.Milliseconds()}, 0))
 }
 
-// RemoveMessage removes a message that no consumer has.
+// RemoveMessage deletes a message that is not leased.
 func (q *Queue) RemoveMessage(ctx context.Context, id, reason string) error {
-	return q.holding.do(ctx, change(http.MethodDelete, withQuery(q.path("messages", id), "reason", reason), nil, 0))
+	return q.client.requester.do(ctx, write(http.MethodDelete, withQuery(q.path("messages", id), "reason", reason), nil, 0))
 }
 
-// Purge removes all messages that are ready, delayed or dead, or all of these, and returns how many there were. What
-// consumers have stays.
+// Purge deletes the messages in the state "ready", "delayed", "dead" or "all", and returns their number. Leased messages remain.
 func (q *Queue) Purge(ctx context.Context, state, reason string) (int, error) {
-	call := change(http.MethodPost, withQuery(q.path("purge"), "reason", reason), Object{"state": state}, 0)
-	reply, err := ask[struct{ Purged int }](ctx, q.holding.caller, call)
+	call := write(http.MethodPost, withQuery(q.path("purge"), "reason", reason), Object{"state": state}, 0)
+	reply, err := sendJSON[struct{ Purged int }](ctx, q.client.requester, call)
 	return reply.Purged, err
 }
 
-// Redrive puts dead letters back, and returns how many there were.
+// Redrive moves all dead letters back into the queue, and returns their number.
 func (q *Queue) Redrive(ctx context.Context) (int, error) {
-	reply, err := ask[struct{ Redriven int }](ctx, q.holding.caller, q.post("redrive", Object{}, 0))
+	reply, err := sendJSON[struct{ Redriven int }](ctx, q.client.requester, q.post("redrive", Object{}, 0))
 	return reply.Redriven, err
 }

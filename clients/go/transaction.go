@@ -6,22 +6,50 @@ import (
 	"net/http"
 )
 
-// A Transaction changes several things together, or none. Its parts are written as in the HTTP interface.
+// A Transaction applies several operations atomically. Conditions and operations are written as in the HTTP API.
 type Transaction struct {
-	// If has the conditions under which Then is carried out, and else Else.
+	// If lists the conditions. Then is applied if all of them hold, and Else otherwise.
 	If, Then, Else []Object
 }
 
-// TransactionResult is what became of a transaction.
+// TransactionResult is the result of [Client.Transact].
 type TransactionResult struct {
-	// Succeeded says whether all conditions held.
+	// Succeeded reports whether all conditions held.
 	Succeeded bool `json:"succeeded"`
-	// Results are the answers of the parts, in their order.
+	// Results has one JSON result for each applied operation.
 	Results []json.RawMessage `json:"results"`
 }
 
-// Transact carries out a transaction.
+// Transact executes a transaction.
 func (c *Client) Transact(ctx context.Context, transaction Transaction) (TransactionResult, error) {
-	body := given(Object{"if": transaction.If, "then": transaction.Then, "else": transaction.Else})
-	return ask[TransactionResult](ctx, c.holding.caller, change(http.MethodPost, "/v1/transactions", body, 0))
+	body := omitZero(Object{"if": transaction.If, "then": transaction.Then, "else": transaction.Else})
+	released, releasedByElse := releasedBy(c.leases, transaction.Then), releasedBy(c.leases, transaction.Else)
+	result, err := sendJSON[TransactionResult](ctx, c.requester, write(http.MethodPost, "/v1/transactions", body, 0))
+	if err != nil {
+		return result, err
+	}
+	if !result.Succeeded {
+		released = releasedByElse
+	}
+	for _, lease := range released {
+		c.leases.forget(lease)
+	}
+	return result, nil
+}
+
+// releasedBy returns the client's leases that these operations release.
+func releasedBy(manager *leaseManager, operations []Object) []*Lease {
+	var leases []*Lease
+	for _, operation := range operations {
+		var release struct{ LeaseID string }
+		if text, err := json.Marshal(operation["release"]); err != nil || json.Unmarshal(text, &release) != nil || release.LeaseID == "" {
+			continue
+		}
+		for _, lease := range manager.renewer.leases() {
+			if lease.ID() == release.LeaseID {
+				leases = append(leases, lease)
+			}
+		}
+	}
+	return leases
 }

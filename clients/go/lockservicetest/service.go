@@ -1,4 +1,4 @@
-// Package lockservicetest runs the service for the tests of programs that use it.
+// Package lockservicetest starts a LockService process for tests. It needs bash.
 package lockservicetest
 
 import (
@@ -13,11 +13,11 @@ import (
 	"time"
 )
 
-// longestStart is on a slow machine.
-const longestStart = 2 * time.Minute
+// startTimeout is generous enough for a busy machine.
+const startTimeout = 2 * time.Minute
 
-// Runs the command as a process group, and ends the whole group with the standard input, which ends however the test
-// does. Needs bash.
+// guard runs the command in its own process group, and kills the group when standard input closes. That also happens if the test
+// process crashes.
 const guard = `
   set -m
   exec 3<&0
@@ -26,9 +26,9 @@ const guard = `
   { read -r _ <&3; kill -KILL -- -$service; } &
   wait $service`
 
-// A Service is the service as a process of its own, on a free port of this machine.
+// A Service is a LockService process that listens on a free loopback port.
 type Service struct {
-	// URL is its address.
+	// URL is the service's base URL.
 	URL     string
 	command []string
 	data    string
@@ -36,8 +36,8 @@ type Service struct {
 	ended   chan struct{}
 }
 
-// Start runs the service with a state of its own, and waits until it is ready. The command is deploy/run.sh of its
-// repository, for instance, or dotnet and the path of LockService.Api.dll.
+// Start runs the service with a temporary data directory, and waits until it is ready. The command is, for example, the lockservice
+// executable, or dotnet and the path of LockService.Api.dll.
 func Start(command ...string) (*Service, error) {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -56,7 +56,7 @@ func Start(command ...string) (*Service, error) {
 	return service, nil
 }
 
-// Restart starts it again after [Service.Kill]. It has the state that it had.
+// Restart starts the service again after [Service.Kill], with the same data and port.
 func (s *Service) Restart() error {
 	run := exec.Command("bash", append([]string{"-c", guard, "guard"}, s.command...)...)
 	run.Env = append(withoutSettings(os.Environ()), "ASPNETCORE_URLS="+s.URL, "LockService__DataDirectory="+s.data)
@@ -73,32 +73,32 @@ func (s *Service) Restart() error {
 		_ = run.Wait()
 		close(ended)
 	}(s.ended)
-	for end := time.Now().Add(longestStart); !s.isReady(); {
+	for end := time.Now().Add(startTimeout); !s.isReady(); {
 		select {
 		case <-s.ended:
-			return fmt.Errorf("%v ended with exit code %d", s.command, run.ProcessState.ExitCode())
+			return fmt.Errorf("%v exited with code %d", s.command, run.ProcessState.ExitCode())
 		case <-time.After(50 * time.Millisecond):
 		}
 		if time.Now().After(end) {
-			return errors.New("the service does not become ready")
+			return errors.New("the service did not become ready in time")
 		}
 	}
 	return nil
 }
 
-// Kill ends it like a crash would.
+// Kill simulates a crash.
 func (s *Service) Kill() {
 	if s.stop != nil {
 		s.stop.Close()
 		<-s.ended
-		// What the command started may need a moment to notice.
+		// Child processes may outlive the shell for a moment.
 		for s.listens() {
 			time.Sleep(20 * time.Millisecond)
 		}
 	}
 }
 
-// Close ends it, and removes its state.
+// Close stops the service and deletes its data.
 func (s *Service) Close() {
 	s.Kill()
 	os.RemoveAll(s.data)
@@ -122,7 +122,7 @@ func (s *Service) isReady() bool {
 	return response.StatusCode == http.StatusOK
 }
 
-// withoutSettings leaves out what would change the service.
+// withoutSettings removes the environment variables that would configure the service.
 func withoutSettings(environment []string) []string {
 	var others []string
 	for _, variable := range environment {

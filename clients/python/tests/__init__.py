@@ -1,4 +1,1 @@
-"""Run with ``python3 -m unittest`` in the folder above.
-
-``LOCKSERVICE_TEST_COMMAND`` starts the service; by default the repository's own script does.
-"""
+"""Run with ``python3 -m pytest``. ``LOCKSERVICE_TEST_COMMAND`` starts the service; the default is ``dotnet run``."""

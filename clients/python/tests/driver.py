@@ -1,96 +1,125 @@
-"""Plays steps of clients/conformance: reads them from standard input, and answers each in a line of JSON."""
+"""The driver for clients/conformance. It uses ``Client``, or ``AsyncClient`` when started with ``--asyncio``."""
 
 from __future__ import annotations
 
 import asyncio
+import inspect
 import json
+import math
+import signal
 import sys
+import threading
+import time
 from typing import Any
 
-from lockservice import AsyncClient, Lease, Message, ServiceError
+from lockservice import AsyncClient, Client, Message, ServiceError
 
-leases: dict[str, Lease[Any]] = {}
+USE_ASYNCIO = "--asyncio" in sys.argv
+leases: dict[str, Any] = {}
 
 
-async def play(client: AsyncClient, step: dict[str, Any]) -> dict[str, Any]:
+async def result(value: Any) -> Any:
+    return await value if inspect.isawaitable(value) else value
+
+
+async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:
     name = step.get("name", "")
-    times = {"ttl": step.get("ttlMs", 30000) / 1000, "wait": step.get("waitMs", 0) / 1000}
+    wait = math.inf if step.get("waitForever") else step.get("waitMs", 0) / 1000
+    times = {"ttl": step.get("ttlMs", 30000) / 1000, "wait": wait}
     match step["do"]:
         case "close":
-            await client.close()
+            await result(client.close())
         case "lock":
-            return keep(name, await client.lock(name, **times).acquire())
+            return keep(name, await result(client.lock(name, **times).acquire()))
         case "semaphore":
-            return keep(name, await client.semaphore(name, permits=step.get("permits", 1), **times).acquire())
+            return keep(name, await result(client.semaphore(name, permits=step.get("permits", 1), **times).acquire()))
         case "campaign":
-            return keep(name, await client.election(name, **times).campaign())
+            return keep(name, await result(client.election(name, **times).campaign()))
         case "lease":
             return {"held": leases[name].is_held, "remainingMs": leases[name].remaining * 1000}
         case "lost":
-            await asyncio.to_thread(leases[name].lost.wait)
+            await result(leases[name].lost.wait())
         case "release":
-            await leases[name].release()
+            await result(leases[name].release())
         case "increment":
-            return {"value": await client.counter(name).increment(step.get("by", 1))}
+            return {"value": await result(client.counter(name).increment(step.get("by", 1)))}
         case "counter":
-            return {"value": (await client.counter(name).state()).value}
+            return {"value": (await result(client.counter(name).get())).value}
         case "put":
-            await client.config(step["key"]).put(step["value"], etag=step.get("etag"))
+            await result(client.config(step["key"]).put(step["value"], etag=step.get("etag")))
         case "get":
-            return vars(await client.config(step["key"]).get())
+            return dict(vars(await result(client.config(step["key"]).get())))
         case "enqueue":
-            await client.queue(name).enqueue(step["body"])
+            await result(client.queue(name).enqueue(step["body"]))
         case "work":
-            return {"bodies": await work(client, step)}
+            return {"bodies": await consume(client, step)}
         case "take":
             limit = client.rate_limit(name, step["limit"], step["windowMs"] / 1000)
-            return vars(await limit.take(wait=times["wait"]))
+            return dict(vars(await result(limit.take(wait=wait))))
         case "pass":
-            return vars(await client.fence(name).pass_(step["fencingToken"]))
+            return dict(vars(await result(client.fence(name).pass_(step["fencingToken"]))))
         case "locks":
-            return {"names": [lock.name for lock in await client.locks(step.get("prefix"))]}
+            return {"names": [lock.name for lock in await result(client.locks(step.get("prefix")))]}
     return {}
 
 
-def keep(name: str, lease: Lease[Any]) -> dict[str, Any]:
+def keep(name: str, lease: Any) -> dict[str, Any]:
     leases[name] = lease
     return {"fencingToken": lease.fencing_token}
 
 
-async def work(client: AsyncClient, step: dict[str, Any]) -> list[Any]:
+async def consume(client: Any, step: dict[str, Any]) -> list[Any]:
     bodies: list[Any] = []
+    stop: Any = asyncio.Event() if USE_ASYNCIO else threading.Event()
+    sleep: Any = asyncio.sleep if USE_ASYNCIO else time.sleep
 
-    async def handle(message: Message) -> None:
+    def handle(message: Message) -> Any:
         bodies.append(message.body)
-        calls = len(bodies)
-        if calls == step["count"]:
-            worker.stop()
-        await asyncio.sleep(step.get("busyMs", 0) / 1000)
-        if calls <= step.get("fail", 0):
-            raise ValueError("This one was to fail.")
+        if len(bodies) == step["count"]:
+            stop.set()
+        if len(bodies) <= step.get("fail", 0):
+            raise ValueError("The scenario makes this delivery fail.")
+        return sleep(step.get("busyMs", 0) / 1000)
 
-    worker = client.queue(step["name"]).worker(handle, lease=step.get("leaseMs", 30000) / 1000, pause=0.1)
-    await worker.run()
+    retry_delay = step["retryDelayMs"] / 1000 if "retryDelayMs" in step else None
+    lease = step.get("leaseMs", 30000) / 1000
+    await result(client.queue(step["name"]).consume(handle, lease=lease, retry_delay=retry_delay, stop=stop))
     return bodies
 
 
+async def execute_cancellable(client: Any, step: dict[str, Any]) -> dict[str, Any]:
+    """Cancels the task with asyncio, and otherwise raises ``KeyboardInterrupt`` from a signal handler."""
+    seconds = step.get("cancelAfterMs", 0) / 1000
+    try:
+        if USE_ASYNCIO:
+            return await asyncio.wait_for(execute(client, step), seconds or None)
+        signal.setitimer(signal.ITIMER_REAL, seconds)
+        return await execute(client, step)
+    except (asyncio.TimeoutError, KeyboardInterrupt):
+        return {"error": "Cancelled"}
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+
+
 async def main() -> None:
-    client = AsyncClient()
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    client_type: Any = AsyncClient if USE_ASYNCIO else Client
+    client = None
     while line := await asyncio.to_thread(sys.stdin.readline):
         step = json.loads(line)
         answer: dict[str, Any] = {}
         try:
             if step["do"] == "open":
                 timeout = step.get("retryTimeoutMs", 30000) / 1000
-                client = AsyncClient(step["urls"], key=step.get("key"), owner=step.get("owner"), retry_timeout=timeout)
+                client = client_type(step["urls"], key=step.get("key"), owner=step.get("owner"), retry_timeout=timeout)
             else:
-                answer = await asyncio.wait_for(play(client, step), step.get("cancelAfterMs", 1e9) / 1000)
+                answer = await execute_cancellable(client, step)
         except ServiceError as error:
             answer = {"error": type(error).__name__, "code": error.code}
             if error.retry_after is not None:
                 answer["retryAfterMs"] = error.retry_after * 1000
         except Exception as error:
-            answer = {"error": "Cancelled" if "cancelAfterMs" in step else type(error).__name__}
+            answer = {"error": type(error).__name__}
         print(json.dumps(answer), flush=True)
 
 

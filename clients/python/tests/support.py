@@ -1,112 +1,129 @@
-"""What the tests share: a service, a way to it that fails, and patience."""
+"""Helpers for the tests."""
 
 from __future__ import annotations
 
-import atexit
+import asyncio
 import contextlib
+import functools
 import os
-import shlex
 import socket
+import subprocess
+import sys
+import textwrap
 import threading
 import time
-import unittest
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine, Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, ParamSpec
 
-from lockservice import Client, Lease
-from lockservice._holding import Hold
-from lockservice.testing import LocalService, run_service
+from lockservice import AsyncLease, Lease
+from lockservice._leases.state import LeaseState
 
-PATIENCE = 120.0
-"""Whatever happens at all has happened by then, on a slow machine too."""
+P = ParamSpec("P")
 
-_REPOSITORY = Path(__file__).parents[3]
-_COMMAND = shlex.split(os.environ.get("LOCKSERVICE_TEST_COMMAND", str(_REPOSITORY / "deploy" / "run.sh")))
-_running = contextlib.ExitStack()
-atexit.register(_running.close)
-_services: list[LocalService] = []
+TIMEOUT = 60.0
+"""How long a test waits for something that must happen, even on a slow machine."""
+
+ROOT = Path(__file__).parents[1]
 
 
-class ServiceTest(unittest.TestCase):
-    """One service is there for all tests. Each test takes names of its own."""
-
-    service: LocalService
-    client: Client
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        if not _services:
-            _services.append(_running.enter_context(run_service(*_COMMAND)))
-        cls.service = _services[0]
-        cls.client = Client(cls.service.url, retry_timeout=PATIENCE)
-        cls.addClassCleanup(cls.client.close)
-
-
-def eventually(is_true: Callable[[], object]) -> None:
-    """Waits until something is the case."""
-    deadline = time.monotonic() + PATIENCE
-    while not is_true():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"It did not happen within {PATIENCE} s.")
+def eventually(condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + TIMEOUT
+    while not condition():
+        assert time.monotonic() < deadline, f"The condition did not become true within {TIMEOUT} s."
         time.sleep(0.02)
 
 
-def renewed(hold: Lease[Any] | Hold) -> Callable[[], bool]:
-    """Whether a lease was renewed between two looks: then more is left of it than before."""
-    least = hold.remaining
+def renewed(lease: Lease | AsyncLease | LeaseState) -> Callable[[], bool]:
+    """Returns a condition that is true when the lease's remaining time has increased since it was last evaluated."""
+    latest = lease.remaining
 
-    def has_risen() -> bool:
-        nonlocal least
-        before, least = least, hold.remaining
-        return least > before
+    def has_increased() -> bool:
+        nonlocal latest
+        previous, latest = latest, lease.remaining
+        return latest > previous
 
-    return has_risen
+    return has_increased
 
 
-class Proxy:
-    """Lies between client and service, and can fail."""
+def async_test(test: Callable[P, Coroutine[Any, Any, None]]) -> Callable[P, None]:
+    @functools.wraps(test)
+    def run(*args: P.args, **kwargs: P.kwargs) -> None:
+        asyncio.run(asyncio.wait_for(test(*args, **kwargs), TIMEOUT))
+
+    return run
+
+
+@contextlib.contextmanager
+def start_program(url: str, source: str) -> Iterator[subprocess.Popen[str]]:
+    """Starts a Python program in its own process group, with the service's URL in its environment."""
+    environment = {**os.environ, "LOCKSERVICE_URL": url, "PYTHONPATH": str(ROOT / "src")}
+    command = [sys.executable, "-u", "-c", textwrap.dedent(source)]
+    pipe = subprocess.PIPE
+    with subprocess.Popen(
+        command, stdin=pipe, stdout=pipe, text=True, env=environment, start_new_session=True
+    ) as child:
+        watchdog = threading.Timer(TIMEOUT, child.kill)
+        watchdog.start()
+        try:
+            yield child
+        finally:
+            watchdog.cancel()
+            child.kill()
+
+
+def run_program(url: str, source: str) -> tuple[int, str]:
+    """Returns a Python program's exit code and output."""
+    with start_program(url, source) as child:
+        output, _ = child.communicate()
+        return child.returncode, output
+
+
+class FaultyProxy:
+    """A TCP proxy that records requests and can simulate an outage, or delay or drop responses."""
 
     def __init__(self, url: str) -> None:
-        self._target = url.removeprefix("http://").split(":")
+        self._target = ("127.0.0.1", int(url.rpartition(":")[2]))
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.url = f"http://127.0.0.1:{self._listener.getsockname()[1]}"
-        self.is_silent = False
-        """Whether answers are held back. Requests get through."""
-        self.lost = 0
-        """How many answers were lost."""
-        self._to_lose = b""
+        self.received = b""
+        self.forwarded_responses = 0
+        self.holds_responses = False
+        self.is_down = False
+        """Whether new connections are closed at once."""
+        self.drops_response_to = b""
+        """The connection is closed instead of forwarding the response to the next request that contains this."""
         threading.Thread(target=self._accept, daemon=True).start()
 
-    def lose_answer_to(self, path: str) -> None:
-        """Lets the next request with that path through, and cuts the connection instead of answering it."""
-        self._to_lose = path.encode()
-
     def close(self) -> None:
+        self.holds_responses = False
         self._listener.shutdown(socket.SHUT_RDWR)
 
     def _accept(self) -> None:
         with self._listener, contextlib.suppress(OSError):
             while True:
                 client = self._listener.accept()[0]
-                server = socket.create_connection((self._target[0], int(self._target[1])))
-                asked = [b""]
-                threading.Thread(target=self._forward, args=(client, server, asked, True), daemon=True).start()
-                threading.Thread(target=self._forward, args=(server, client, asked, False), daemon=True).start()
+                if self.is_down:
+                    client.close()
+                    continue
+                server, request = socket.create_connection(self._target), bytearray()
+                threading.Thread(target=self._forward, args=(client, server, request, True), daemon=True).start()
+                threading.Thread(target=self._forward, args=(server, client, request, False), daemon=True).start()
 
-    def _forward(self, source: socket.socket, target: socket.socket, asked: list[bytes], is_request: bool) -> None:
+    def _forward(self, source: socket.socket, target: socket.socket, request: bytearray, is_request: bool) -> None:
         with contextlib.suppress(OSError):
-            while part := source.recv(65536):
+            while data := source.recv(65536):
                 if is_request:
-                    asked[0] = part
-                elif self._to_lose and self._to_lose in asked[0]:
-                    self._to_lose = b""
-                    self.lost += 1
+                    request += data
+                    self.received += data
+                elif self.drops_response_to and self.drops_response_to in request:
+                    self.drops_response_to = b""
                     break
-                while self.is_silent and not is_request:
+                while self.holds_responses and not is_request:
                     time.sleep(0.02)
-                target.sendall(part)
-        # The thread of the other direction hears of it, and closes its own socket.
+                target.sendall(data)
+                self.forwarded_responses += not is_request
+        # The thread for the other direction notices the shutdown and closes its own socket.
         with source, contextlib.suppress(OSError):
             target.shutdown(socket.SHUT_RDWR)
             source.shutdown(socket.SHUT_RDWR)

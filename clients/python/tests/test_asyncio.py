@@ -1,87 +1,209 @@
-"""The same client, with asyncio."""
+"""Behaviour that is specific to AsyncClient."""
 
 import asyncio
 import math
-import unittest
 
-from lockservice import AsyncClient, LeaseLost
+import anyio
+import pytest
 
-from .support import PATIENCE, Proxy, ServiceTest, eventually, renewed
+from lockservice import AsyncClient, AsyncLeadership, Client, LeaseLost, Message
+from lockservice.testing import LocalService
+
+from .support import TIMEOUT, FaultyProxy, async_test, eventually, renewed
 
 
-class AsyncTests(ServiceTest, unittest.IsolatedAsyncioTestCase):
-    async def asyncSetUp(self) -> None:
-        self.calls = AsyncClient(self.service.url)
-        self.addAsyncCleanup(self.calls.close)
+@async_test
+async def test_calls_run_concurrently(service: LocalService) -> None:
+    async with AsyncClient(service.url) as client:
+        values = await asyncio.gather(*(client.counter("concurrent").increment() for _ in range(20)))
+    assert sorted(values) == list(range(1, 21))
 
-    async def test_many_calls_are_made_at_a_time(self) -> None:
-        counter = self.calls.counter("many")
-        values = await asyncio.gather(*(counter.increment() for _ in range(20)))
-        self.assertEqual(set(range(1, 21)), set(values))
 
-    async def test_a_block_is_cancelled_when_its_lock_is_lost(self) -> None:
-        with self.assertRaises(LeaseLost):
-            async with self.calls.lock("cancelled", ttl=3600):
-                await self.calls.lock("cancelled").force_release()
-                await asyncio.sleep(PATIENCE)
-        # The task itself goes on.
-        await asyncio.sleep(0)
+@async_test
+async def test_loss_cancels_the_block_but_not_the_task(service: LocalService) -> None:
+    async with AsyncClient(service.url) as client:
+        with pytest.raises(LeaseLost):
+            async with client.lock("cancelled", ttl=3600) as lease:
+                await client.lock("cancelled").force_release()
+                await asyncio.Event().wait()
+        assert await lease.lost.wait()
 
-    async def test_a_cancelled_waiter_gets_nothing(self) -> None:
-        lock = self.calls.lock("left", wait=math.inf)
-        async with lock:
-            waiter = asyncio.create_task(lock.acquire())
-            while (await lock.state()).queue_length == 0:  # noqa: ASYNC110
-                await asyncio.sleep(0.02)
+
+@async_test
+async def test_block_that_swallows_the_cancellation_still_raises_lease_lost(service: LocalService) -> None:
+    async with AsyncClient(service.url) as client:
+        with pytest.raises(LeaseLost):
+            async with client.lock("swallowed") as lease:
+                lease.lost.set()
+                with pytest.raises(asyncio.CancelledError):
+                    await asyncio.Event().wait()
+
+
+@async_test
+async def test_cancelled_waiter_does_not_block_the_lock(client: Client, service: LocalService) -> None:
+    lock = client.lock("abandoned")
+    async with AsyncClient(service.url) as async_client:
+        with lock:
+            waiter = asyncio.create_task(async_client.lock(lock.name, ttl=3600, wait=math.inf).acquire())
+            await asyncio.to_thread(eventually, lambda: lock.get().queue_length == 1)
             waiter.cancel()
-            with self.assertRaises(asyncio.CancelledError):
+            with pytest.raises(asyncio.CancelledError):
                 await waiter
-        async with self.calls.lock("left", wait=PATIENCE):
-            pass
+        await async_client.lock(lock.name, wait=TIMEOUT).acquire()
 
-    async def test_a_lock_that_is_granted_to_a_caller_who_has_left_is_given_back(self) -> None:
-        proxy = Proxy(self.service.url)
-        self.addCleanup(proxy.close)
-        lock = self.calls.lock("granted-late", wait=PATIENCE)
-        async with AsyncClient(proxy.url) as client:
-            proxy.is_silent = True
-            caller = asyncio.create_task(client.lock("granted-late", ttl=3600).acquire())
-            while not (await lock.state()).held:  # noqa: ASYNC110
-                await asyncio.sleep(0.02)
-            caller.cancel()
-            with self.assertRaises(asyncio.CancelledError):
-                await caller
-            proxy.is_silent = False
-            async with lock:
-                pass
 
-    async def test_a_lease_renews_itself_while_the_loop_is_blocked(self) -> None:
-        async with self.calls.lock("blocked", ttl=6) as lease:
-            # It waits without leaving the loop to others.
-            eventually(renewed(lease))
-            lease.check()
+@pytest.mark.parametrize("loop_iterations", range(12))
+@async_test
+async def test_repeated_cancellation_as_the_grant_arrives_releases_the_lock(
+    client: Client, proxy: FaultyProxy, loop_iterations: int
+) -> None:
+    """The parameter moves the first cancellation from before the grant is read to inside the block."""
+    lock = client.lock(f"cancelled-twice-{loop_iterations}")
 
-    async def test_changes_are_followed(self) -> None:
-        config = self.calls.config("followed")
-        seen = []
+    async def hold() -> None:
+        async with async_client.lock(lock.name, ttl=3600):
+            await asyncio.Event().wait()
+
+    async with AsyncClient(proxy.url) as async_client:
+        proxy.holds_responses = True
+        task = asyncio.create_task(hold())
+        await asyncio.to_thread(eventually, lambda: lock.get().held)
+        proxy.holds_responses = False
+        eventually(lambda: proxy.forwarded_responses)
+        for _ in range(2 * loop_iterations):
+            await asyncio.sleep(0)
+        while task.cancel():  # noqa: ASYNC110
+            await asyncio.sleep(0)
+        # This blocks the event loop, so the release cannot depend on it.
+        eventually(lambda: not lock.get().held)
+
+
+@async_test
+async def test_cancellation_as_the_grant_arrives_cancels_the_minimum_hold_time(
+    client: Client, proxy: FaultyProxy
+) -> None:
+    lock = client.lock("cancelled-min-hold")
+    async with AsyncClient(proxy.url) as async_client:
+        proxy.holds_responses = True
+        task = asyncio.create_task(async_client.lock(lock.name, min_hold=3600).acquire())
+        await asyncio.to_thread(eventually, lambda: lock.get().held)
+        task.cancel()
+        await asyncio.wait([task])
+        proxy.holds_responses = False
+    lock.acquire().release()
+
+
+@async_test
+async def test_stopping_consumer_gives_up_its_ack_during_an_outage(
+    client: Client, proxy: FaultyProxy, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("lockservice._async.deliveries._STOPPING_TIMEOUT", 0.2)
+    client.queue("async-stopping").enqueue(1)
+    stop = asyncio.Event()
+
+    async def handle(message: Message) -> None:
+        proxy.drops_response_to, proxy.is_down = b"/ack", True
+
+    async with AsyncClient(proxy.url, retry_timeout=3600) as async_client:
+        consumer = asyncio.create_task(async_client.queue("async-stopping").consume(handle, stop=stop))
+        await asyncio.to_thread(eventually, lambda: proxy.is_down and not proxy.drops_response_to)
+        stop.set()
+        await consumer
+
+
+@async_test
+async def test_anyio_cancel_scope_releases_the_lock(client: Client, service: LocalService) -> None:
+    async with AsyncClient(service.url) as async_client:
+        with anyio.CancelScope() as scope:
+            async with async_client.lock("scoped", ttl=3600):
+                scope.cancel()
+                await anyio.sleep_forever()
+        eventually(lambda: not client.lock("scoped").get().held)
+
+
+@async_test
+async def test_lease_is_renewed_while_the_event_loop_is_blocked(service: LocalService) -> None:
+    async with AsyncClient(service.url) as client, client.lock("blocked", ttl=6) as lease:
+        eventually(renewed(lease))
+
+
+@async_test
+async def test_with_lock_and_decorator_await_the_function_under_the_lock(service: LocalService) -> None:
+    async with AsyncClient(service.url) as client:
+        lock = client.lock("async-decorated")
+
+        @lock
+        async def is_held() -> bool:
+            return (await lock.get()).held
+
+        assert await is_held()
+        assert await client.with_lock(lock.name, lambda lease: lock.verify(lease.fencing_token))
+        assert not (await lock.get()).held
+        with pytest.raises(TypeError):
+            lock(print)  # type: ignore[type-var]
+
+
+@async_test
+async def test_watch_and_events_follow_changes(service: LocalService) -> None:
+    async with AsyncClient(service.url) as client:
+        config, seen = client.config("followed"), []
         async for value in config.watch():
             seen.append(value and value.value)
             if len(seen) == 3:
                 break
             await config.put({"change": len(seen)})
-        self.assertEqual([None, {"change": 1}, {"change": 2}], seen)
+        assert seen == [None, {"change": 1}, {"change": 2}]
 
-    async def test_a_worker_awaits_its_handler(self) -> None:
-        queue = self.calls.queue("awaited")
-        await queue.enqueue("hello")
-        bodies = []
+        events = client.lock("async-events").events()
+        assert (await anext(events)).type == "resync"
+        await client.lock("async-events").acquire()
+        assert (await anext(events)).type == "acquired"
 
-        async def handle(message: object) -> None:
-            await asyncio.sleep(0)
-            bodies.append(message.body)  # type: ignore[attr-defined]
-            worker.stop()
 
-        worker = queue.worker(handle)
-        await worker.run()
-        self.assertEqual(["hello"], bodies)
-        self.assertEqual(0, (await queue.state()).leased)
+@pytest.mark.parametrize("cancellations", [1, 2])
+@async_test
+async def test_first_cancellation_drains_the_consumer_and_second_returns_its_messages(
+    service: LocalService, cancellations: int
+) -> None:
+    started, finish = asyncio.Event(), asyncio.Event()
+
+    async def handle(message: Message) -> None:
+        started.set()
+        await finish.wait()
+
+    async with AsyncClient(service.url) as client:
+        queue = client.queue(f"drained-{cancellations}")
+        await queue.enqueue("x")
+        consumer = asyncio.create_task(queue.consume(handle, lease=3600))
+        await started.wait()
+        for _ in range(cancellations):
+            consumer.cancel()
+            await queue.get()
+        finish.set()
+        with pytest.raises(asyncio.CancelledError):
+            await consumer
+    with Client(service.url) as observer:
+        states = [message.state for message in observer.queue(queue.name).messages()]
+    assert states == ([] if cancellations == 1 else ["ready"])
+
+
+@async_test
+async def test_run_while_leader_cancels_its_function_on_loss_and_on_stop(service: LocalService) -> None:
+    stop, log = asyncio.Event(), []
+
+    async def lead(leadership: AsyncLeadership) -> None:
+        log.append("started")
+        try:
+            if len(log) == 1:
+                await election.depose()
+            else:
+                stop.set()
+            await asyncio.sleep(TIMEOUT)
+        finally:
+            log.append("stopped")
+
+    async with AsyncClient(service.url) as client:
+        election = client.election("async-leader")
+        await client.run_while_leader(election.name, lead, stop=stop)
+        assert log == ["started", "stopped"] * 2
+        assert (await election.get()).leader is None

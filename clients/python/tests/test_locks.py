@@ -1,153 +1,237 @@
-"""Locks: what a holder can rely on."""
+"""Locks and leadership with the blocking client."""
 
 import gc
-import signal
-import subprocess
-import sys
+import math
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Any
 
-from lockservice import Client, LeaseLost, LockHeld
+import pytest
 
-from .support import PATIENCE, ServiceTest, eventually, renewed
+from lockservice import Client, Leadership, LeaseLost, LockHeld
+from lockservice.testing import LocalService
 
-HOLDER = """
-import sys
-from lockservice import Client
-client = Client(sys.argv[1])
-lease = client.lock("frozen", ttl=float(sys.argv[2])).acquire()
-print("held", flush=True)
-sys.stdin.readline()
-try:
-    lease.check()
-    print("still held")
-except Exception as error:
-    print(type(error).__name__)
-"""
+from .support import TIMEOUT, eventually, renewed
 
-FORKS = """
-import os, sys, time
-from lockservice import Client
-client = Client(sys.argv[1])
-with client.lock("forked", ttl=6) as lease:
-    child = os.fork()
-    if not child:
-        client.counter("forks").increment()
-        os._exit(0)
-    assert os.waitpid(child, 0)[1] == 0
-    until = time.monotonic() + 7
-    while time.monotonic() < until:
+
+def test_block_releases_lock_when_it_raises(client: Client) -> None:
+    lock = client.lock("block")
+    with pytest.raises(ZeroDivisionError), lock as lease:
+        assert lock.verify(lease.fencing_token)
+        _ = 1 / 0
+    assert not lock.get().held
+
+
+def test_held_lock_raises_lock_held_with_its_holders(client: Client) -> None:
+    with client.lock("held"), pytest.raises(LockHeld) as error:
+        client.lock("held").acquire()
+    assert len(error.value.problem["holders"]) == 1
+
+
+def test_multilock_holds_all_its_locks(client: Client) -> None:
+    with client.multilock(["b", {"name": "a", "mode": "shared"}]) as lease:
+        assert lease.locks == ["a", "b"]
+        with pytest.raises(LockHeld):
+            client.lock("b").acquire()
+        client.lock("a", mode="shared").acquire().release()
+    assert not client.lock("b").get().held
+
+
+def test_min_hold_keeps_lock_unavailable_unless_reopened(client: Client) -> None:
+    lock = client.lock("daily", min_hold=3600, priority=9)
+    lock.acquire().reopen()
+    lock.acquire().release()
+    with pytest.raises(LockHeld):
+        lock.acquire()
+
+
+def test_waiter_gets_lock_after_release(client: Client) -> None:
+    tokens: list[int] = []
+
+    def wait() -> None:
+        with client.lock("queue", wait=TIMEOUT) as lease:
+            tokens.append(lease.fencing_token)
+
+    with client.lock("queue") as lease:
+        waiter = threading.Thread(target=wait)
+        waiter.start()
+        eventually(lambda: client.lock("queue").get().queue_length == 1)
+    waiter.join()
+    assert tokens[0] > lease.fencing_token
+
+
+def test_threads_sharing_a_handle_get_separate_leases(client: Client) -> None:
+    lock = client.lock("shared", mode="shared")
+    with lock as first:
+        with_second = threading.Event()
+        go_on = threading.Event()
+
+        def hold() -> None:
+            with lock:
+                with_second.set()
+                go_on.wait(TIMEOUT)
+
+        other = threading.Thread(target=hold)
+        other.start()
+        assert with_second.wait(TIMEOUT)
+    assert not first.is_held
+    assert len(lock.get().holders) == 1
+    go_on.set()
+    other.join()
+
+
+def test_lock_can_be_downgraded_to_shared(client: Client) -> None:
+    with client.lock("converted") as lease:
+        lease.convert("shared")
+        with client.lock("converted", mode="shared"), pytest.raises(LockHeld):
+            lease.convert("exclusive")
+
+
+def test_unreferenced_client_leaks_no_connections(service: LocalService) -> None:
+    files = Path("/proc/self/fd")
+    before = len(list(files.iterdir()))
+    for _ in range(10):
+        Client(service.url).lock("forgotten").get()
+    gc.collect()
+    eventually(lambda: len(list(files.iterdir())) < before + 5)
+
+
+def test_lease_is_renewed_in_the_background_and_on_request(client: Client) -> None:
+    with client.lock("renewed", ttl=6) as lease:
+        eventually(renewed(lease))
+    with client.lock("renewed", ttl=3600) as lease:
+        expires_at = lease._state._expires_at
+        lease.renew()
+        assert lease._state._expires_at > expires_at
+
+
+def test_force_release_is_noticed_long_before_the_next_renewal(
+    client: Client, caplog: pytest.LogCaptureFixture
+) -> None:
+    lease = client.lock("revoked", ttl=3600).acquire()
+    client.lock("revoked").force_release(reason="a test")
+    assert lease.lost.wait(TIMEOUT)
+    eventually(lambda: "The lease on 'revoked' was lost" in caplog.text)
+    with pytest.raises(LeaseLost):
         lease.check()
-        time.sleep(0.01)
-print(client.counter("forks").increment())
-"""
 
 
-class LockTests(ServiceTest):
-    def test_a_block_holds_the_lock_and_releases_it(self) -> None:
-        lock = self.client.lock("block")
-        with self.assertRaises(ZeroDivisionError), lock as lease:
-            self.assertTrue(lock.verify(lease.fencing_token))
-            _ = 1 / 0
-        self.assertFalse(lock.state().held)
+def test_block_raises_lease_lost_on_exit_even_if_only_the_release_reveals_the_loss(client: Client) -> None:
+    lock = client.lock("lost-in-block", ttl=3600)
+    with pytest.raises(LeaseLost), lock:
+        lock.force_release()
+    with pytest.raises(LeaseLost), lock.acquire():
+        lock.force_release()
+    with pytest.raises(LeaseLost):
+        client.with_lock(lock.name, lambda _: lock.force_release())
+    with pytest.raises(LeaseLost):
+        lock(lock.force_release)()
 
-    def test_a_lock_that_others_hold_is_refused(self) -> None:
-        with self.client.lock("held"), self.assertRaises(LockHeld) as refusal:
-            self.client.lock("held").acquire()
-        self.assertEqual(1, len(refusal.exception.problem["holders"]))
 
-    def test_several_locks_are_held_together(self) -> None:
-        with self.client.multilock(["b", {"name": "a", "mode": "shared"}]) as lease:
-            self.assertEqual(["a", "b"], lease.locks)
-            self.assertRaises(LockHeld, self.client.lock("b").acquire)
-            self.client.lock("a", mode="shared").acquire().release()
-        self.assertFalse(self.client.lock("b").state().held)
+def test_lost_lease_does_not_mask_the_error_of_the_block(client: Client) -> None:
+    with pytest.raises(KeyError), client.lock("masked") as lease:
+        lease.lost.set()
+        raise KeyError
 
-    def test_a_lock_stays_closed_unless_it_is_opened_again(self) -> None:
-        lock = self.client.lock("daily", min_hold=3600, priority=9)
-        lock.acquire().reopen()
-        lock.acquire().release()
-        self.assertRaises(LockHeld, lock.acquire)
 
-    def test_a_waiter_gets_the_lock_when_it_is_released(self) -> None:
-        tokens: list[int] = []
+def test_lease_that_its_holder_ends_inside_the_block_is_not_lost(client: Client) -> None:
+    lock = client.lock("ended")
+    with lock as lease:
+        lease.release()
+    with lock as lease:
+        client.transaction([{"release": {"leaseId": lease.lease_id}}])
+        assert not lease.is_held
+    with client.election("ended") as leadership:
+        leadership.resign()
 
-        def wait() -> None:
-            with self.client.lock("queue", wait=PATIENCE) as lease:
-                tokens.append(lease.fencing_token)
 
-        with self.client.lock("queue") as lease:
-            waiter = threading.Thread(target=wait)
-            waiter.start()
-            eventually(lambda: self.client.lock("queue").state().queue_length == 1)
-        waiter.join()
-        self.assertGreater(tokens[0], lease.fencing_token)
+def test_block_can_end_on_another_thread(client: Client) -> None:
+    lock = client.lock("handed-over")
+    with ThreadPoolExecutor() as threads:
+        threads.submit(lock.__enter__).result()
+    lock.__exit__(None, None, None)
+    assert not lock.get().held
 
-    def test_one_object_serves_several_threads(self) -> None:
-        lock = self.client.lock("shared", mode="shared")
-        with lock as first:
-            with_second = threading.Event()
-            go_on = threading.Event()
 
-            def hold() -> None:
-                with lock:
-                    with_second.set()
-                    go_on.wait(PATIENCE)
+def test_with_lock_and_decorator_hold_the_lock_during_the_call(client: Client) -> None:
+    lock = client.lock("decorated")
 
-            other = threading.Thread(target=hold)
-            other.start()
-            self.assertTrue(with_second.wait(PATIENCE))
-        self.assertFalse(first.is_held)
-        self.assertEqual(1, len(lock.state().holders))
-        go_on.set()
-        other.join()
+    @lock
+    def describe(prefix: str) -> str:
+        return f"{prefix}{lock.get().held}"
 
-    def test_a_lease_renews_itself(self) -> None:
-        with self.client.lock("renewed", ttl=6) as lease:
-            eventually(renewed(lease))
-            lease.check()
+    assert describe(prefix="held=") == "held=True"
+    assert client.with_lock("decorated", lambda lease: lock.verify(lease.fencing_token), ttl=60)
+    assert not lock.get().held
 
-    def test_a_lock_that_is_taken_away_is_lost_long_before_the_next_renewal(self) -> None:
-        with self.client.lock("broken", ttl=3600) as lease:
-            self.client.lock("broken").force_release(reason="a test")
-            self.assertTrue(lease.lost.wait(PATIENCE))
-            self.assertRaises(LeaseLost, lease.check)
 
-    def test_a_lock_can_be_shared_while_it_is_held(self) -> None:
-        with self.client.lock("converted") as lease:
-            lease.convert("shared")
-            with self.client.lock("converted", mode="shared"):
-                self.assertRaises(LockHeld, lease.convert, "exclusive")
+def test_functions_that_would_run_after_the_release_are_rejected(client: Client) -> None:
+    async def coroutine(*_: object) -> None:
+        pass
 
-    def test_a_frozen_process_knows_at_once_that_its_lease_is_over(self) -> None:
-        command = [sys.executable, "-c", HOLDER, self.service.url, "5"]
-        # In a session of its own. Otherwise a stopped process gets SIGHUP when the parent of its group ends.
-        pipe = subprocess.PIPE
-        with subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True, start_new_session=True) as holder:
-            assert holder.stdin and holder.stdout
-            self.assertEqual("held\n", holder.stdout.readline())
-            holder.send_signal(signal.SIGSTOP)
-            with self.client.lock("frozen", wait=PATIENCE):
-                holder.stdin.write("\n")
-                holder.stdin.flush()
-                holder.send_signal(signal.SIGCONT)
-                self.assertEqual("LeaseLost\n", holder.stdout.readline())
+    def generator(*_: object) -> Any:
+        yield
 
-    def test_a_forked_process_can_use_the_client_and_does_not_disturb_its_parent(self) -> None:
-        command = [sys.executable, "-W", "ignore", "-c", FORKS, self.service.url]
-        self.assertEqual(
-            "2\n", subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=PATIENCE).stdout
-        )
+    lock = client.lock("deferred")
+    for function in (coroutine, generator):
+        with pytest.raises(TypeError):
+            lock(function)
+        with pytest.raises(TypeError):
+            client.run_while_leader("deferred", function)
+    with pytest.raises(TypeError):
+        _ = client.with_lock("deferred", lambda lease: coroutine(lease, 1))
+    assert not lock.get().held
 
-    def test_a_client_that_is_forgotten_leaves_no_connection(self) -> None:
-        files = Path("/proc/self/fd")
-        before = len(list(files.iterdir()))
-        for _ in range(10):
-            Client(self.service.url).lock("forgotten").state()
-        gc.collect()
-        eventually(lambda: len(list(files.iterdir())) < before + 5)
 
-    def test_closing_the_client_gives_everything_back(self) -> None:
-        with Client(self.service.url) as client:
-            client.lock("left").acquire()
-        self.assertFalse(self.client.lock("left").state().held)
+def test_close_releases_leases_and_interrupts_waiters(client: Client, service: LocalService) -> None:
+    closing = Client(service.url)
+    lease = closing.lock("left").acquire()
+    with client.lock("awaited"), ThreadPoolExecutor() as threads:
+        waiter = threads.submit(closing.lock("awaited", wait=math.inf).acquire)
+        eventually(lambda: client.lock("awaited").get().queue_length == 1)
+        closing.close()
+        with pytest.raises(RuntimeError, match="closed"):
+            waiter.result(TIMEOUT)
+    assert lease.lost.is_set()
+    assert not client.lock("left").get().held
+    client.lock("awaited", wait=TIMEOUT).acquire()
+
+
+def test_run_while_leader_campaigns_again_after_a_loss_and_resigns_on_return(client: Client) -> None:
+    election, terms = client.election("re-elected"), []
+
+    def lead(leadership: Leadership, done: threading.Event) -> str:
+        terms.append(leadership.fencing_token)
+        if len(terms) == 1:
+            election.depose()
+            assert done.wait(TIMEOUT)
+        return f"result {len(terms)}"
+
+    assert client.run_while_leader("re-elected", lead) == "result 2"
+    assert terms[0] < terms[1]
+    assert election.get().leader is None
+
+
+def test_run_while_leader_resigns_and_raises_the_error_of_its_function(client: Client) -> None:
+    with pytest.raises(ZeroDivisionError):
+        client.run_while_leader("failing", lambda *_: 1 / 0)
+    assert client.election("failing").get().leader is None
+
+
+def test_stop_ends_both_the_leader_and_the_standby(client: Client) -> None:
+    election, stop_leader, stop_standby = client.election("stopped"), threading.Event(), threading.Event()
+
+    def lead(leadership: Leadership, done: threading.Event) -> bool:
+        return done.wait(TIMEOUT) and leadership.is_held
+
+    with ThreadPoolExecutor() as threads:
+        leader = threads.submit(lambda: client.run_while_leader("stopped", lead, candidate="a", stop=stop_leader))
+        election.get(wait=TIMEOUT)
+        standby = threads.submit(lambda: client.run_while_leader("stopped", lead, candidate="b", stop=stop_standby))
+        eventually(lambda: election.get().candidates)
+        stop_standby.set()
+        assert standby.result(TIMEOUT) is None
+        stop_leader.set()
+        assert leader.result(TIMEOUT) is True
+    client.election("stopped", wait=TIMEOUT).campaign()

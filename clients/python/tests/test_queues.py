@@ -1,108 +1,189 @@
-"""Workers: no message is lost, however they end."""
+"""Queues and the blocking consumer."""
 
+import asyncio
+import functools
 import signal
 import threading
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+from typing import Any
 
-from lockservice import Message, NewMessage, NotFound
+import pytest
 
-from .support import PATIENCE, ServiceTest, eventually, renewed
+from lockservice import Client, Message, NewMessage, NotFound
+
+from .support import TIMEOUT, FaultyProxy, eventually, renewed
 
 
-class WorkerTests(ServiceTest):
-    def test_a_message_whose_handler_fails_comes_back(self) -> None:
-        queue = self.client.queue("failures")
-        queue.enqueue_all(range(5))
-        done: list[int] = []
-        reasons: list[str] = []
+def test_messages_can_be_dequeued_and_settled_manually(client: Client) -> None:
+    queue = client.queue("by-hand")
+    queue.enqueue("x", priority=9)
+    (message,) = queue.dequeue(10, wait=TIMEOUT)
+    queue.nack(message)
+    (message,) = queue.dequeue(10, wait=TIMEOUT)
+    assert message.delivery_count == 2
+    queue.ack(message)
+    assert queue.messages() == []
 
-        def handle(message: Message) -> None:
-            if message.body == 2 and message.delivery_count == 1:
-                raise ValueError("This time it fails.")
-            if message.body == 2:
-                reasons.extend(one.reason for one in queue.message(message.message_id).deliveries if one.reason)
-            done.append(message.body)
-            if len(done) == 5:
-                worker.stop()
 
-        worker = queue.worker(handle, concurrency=2, pause=0)
-        with self.assertLogs("lockservice", "ERROR"):
-            worker.run()
-        self.assertEqual([0, 1, 2, 3, 4], sorted(done))
-        self.assertEqual(["ValueError: This time it fails."], reasons)
-        state = queue.state()
-        self.assertEqual((0, 0), (state.ready, state.leased))
+def test_messages_of_one_group_are_delivered_one_at_a_time(client: Client) -> None:
+    queue = client.queue("grouped")
+    queue.enqueue_all([NewMessage("a", group_id="7"), NewMessage("b", group_id="7")])
+    assert [message.body for message in queue.dequeue(10, wait=TIMEOUT)] == ["a"]
 
-    def test_a_message_is_extended_while_its_handler_works(self) -> None:
-        queue = self.client.queue("slow")
-        queue.enqueue("x")
 
-        def handle(message: Message) -> None:
-            worker.stop()
-            eventually(renewed(message._hold))
-            message.check()
+def test_single_messages_can_be_inspected_and_changed(client: Client) -> None:
+    queue = client.queue("prints")
+    queue.set(max_deliveries=1)
+    _, second = queue.enqueue_all(["page 1", "page 2"])
+    (page,) = queue.dequeue(wait=TIMEOUT)
+    queue.nack(page, reason="no paper")
+    stored = queue.message(page.message_id)
+    assert (stored.state, stored.deliveries[0].reason) == ("dead", "no paper")
+    assert queue.redrive(message_ids=[page.message_id, second]) == 1
+    changed = queue.change(second, delay=3600)
+    assert (changed and changed.state) == "delayed"
+    queue.remove_message(second, reason="a test")
+    with pytest.raises(NotFound):
+        queue.message(second)
+    assert queue.pause(reason="a test").paused
+    assert queue.dequeue() == []
+    assert not queue.resume().paused
+    assert queue.purge("all") == 1
 
-        worker = queue.worker(handle, lease=6)
-        worker.run()
-        self.assertEqual(0, queue.state().leased)
 
-    def test_an_interrupted_worker_waits_for_its_handlers(self) -> None:
-        queue = self.client.queue("interrupted")
-        queue.enqueue("x")
-        go_on = threading.Event()
+def test_schedule_enqueues_messages(client: Client) -> None:
+    schedule = client.schedule("often")
+    schedule.set("scheduled", NewMessage("x", priority=9), every=1)
+    (message,) = client.queue("scheduled").dequeue(wait=TIMEOUT)
+    assert (message.body, message.priority) == ("x", 9)
+    assert [item.name for item in client.schedules("often")] == ["often"]
+    assert message.scheduled_at is not None
+    assert schedule.pause().next_at is None
+    assert schedule.resume().state == "active"
+    schedule.remove()
+    with pytest.raises(NotFound):
+        schedule.get()
 
-        def handle(_: Message) -> None:
-            threading.Timer(0.2, go_on.set).start()
-            signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
-            go_on.wait(PATIENCE)
 
-        self.assertRaises(KeyboardInterrupt, queue.worker(handle).run)
-        self.assertTrue(go_on.is_set())
-        state = queue.state()
-        self.assertEqual((0, 0), (state.ready, state.leased))
+def test_message_is_redelivered_after_its_handler_fails(client: Client, caplog: pytest.LogCaptureFixture) -> None:
+    queue, stop = client.queue("failures"), threading.Event()
+    queue.enqueue_all(range(5))
+    handled: list[int] = []
+    reasons: list[str] = []
 
-    def test_an_idle_worker_stops_at_once(self) -> None:
-        worker = self.client.queue("idle").worker(print)
-        threading.Timer(0.2, worker.stop).start()
-        worker.run()
+    def handle(message: Message) -> None:
+        if message.body == 2 and message.delivery_count == 1:
+            raise ValueError("The first delivery fails.")
+        if message.body == 2:
+            reasons.extend(past.reason for past in queue.message(message.message_id).deliveries if past.reason)
+        handled.append(message.body)
+        if len(handled) == 5:
+            stop.set()
 
-    def test_messages_can_be_taken_by_hand(self) -> None:
-        queue = self.client.queue("by-hand")
-        queue.enqueue("x", priority=9)
-        (message,) = queue.dequeue(10, wait=PATIENCE)
-        queue.nack(message)
-        (message,) = queue.dequeue(10, wait=PATIENCE)
-        self.assertEqual(2, message.delivery_count)
-        queue.ack(message)
-        self.assertEqual([], queue.messages())
+    queue.consume(handle, concurrency=2, retry_delay=0, stop=stop)
+    assert sorted(handled) == [0, 1, 2, 3, 4]
+    assert reasons == ["ValueError: The first delivery fails."]
+    assert "The first delivery fails." in caplog.text
+    assert queue.messages() == []
 
-    def test_messages_of_one_group_are_delivered_one_after_the_other(self) -> None:
-        queue = self.client.queue("grouped")
-        queue.enqueue_all([NewMessage("a", group_id="7"), NewMessage("b", group_id="7")])
-        self.assertEqual(["a"], [message.body for message in queue.dequeue(10, wait=PATIENCE)])
 
-    def test_operators_see_and_change_single_messages(self) -> None:
-        queue = self.client.queue("prints")
-        queue.set(max_deliveries=1)
-        _, second = queue.enqueue_all(["page 1", "page 2"])
-        (page,) = queue.dequeue(wait=PATIENCE)
-        queue.nack(page, reason="no paper")
-        stored = queue.message(page.message_id)
-        self.assertEqual(("dead", "no paper"), (stored.state, stored.deliveries[0].reason))
-        self.assertEqual(1, queue.redrive(message_ids=[page.message_id, second]))
-        changed = queue.change(second, delay=3600)
-        self.assertEqual("delayed", changed and changed.state)
-        queue.remove_message(second, reason="a test")
-        self.assertRaises(NotFound, queue.message, second)
-        self.assertTrue(queue.pause(reason="a test").paused)
-        self.assertEqual([], queue.dequeue())
-        self.assertFalse(queue.resume().paused)
-        self.assertEqual(1, queue.purge("all"))
+@pytest.mark.parametrize(("retry_delay", "state"), [(None, "delayed"), (0, "ready")])
+def test_queue_backoff_applies_unless_retry_delay_overrides_it(
+    client: Client, retry_delay: int | None, state: str
+) -> None:
+    queue, stop = client.queue(f"backoff-{state}"), threading.Event()
+    queue.set(backoff=timedelta(hours=1), max_backoff=timedelta(hours=1))
+    message_id = queue.enqueue("x")
 
-    def test_a_schedule_sends_messages(self) -> None:
-        schedule = self.client.schedule("often")
-        schedule.set("scheduled", NewMessage("x", priority=9), every=1)
-        (message,) = self.client.queue("scheduled").dequeue(wait=PATIENCE)
-        self.assertEqual(("x", 9), (message.body, message.priority))
-        self.assertEqual(["often"], [one.name for one in self.client.schedules("often")])
-        schedule.remove()
-        self.assertRaises(NotFound, schedule.state)
+    def fail(message: Message) -> None:
+        stop.set()
+        raise ValueError
+
+    queue.consume(fail, retry_delay=retry_delay, stop=stop)
+    stored = queue.message(message_id)
+    assert stored.state == state
+    if retry_delay is None:
+        assert stored.available_at and stored.available_at - stored.enqueued_at > timedelta(minutes=20)
+
+
+def test_handlers_that_would_not_run_are_rejected_before_dequeuing(client: Client) -> None:
+    async def coroutine(message: Message) -> None:
+        pass
+
+    def generator(message: Message) -> Any:
+        yield
+
+    class AsyncCallable:
+        async def __call__(self, message: Message) -> None:
+            pass
+
+    queue = client.queue("unsuitable")
+    message_id = queue.enqueue("x")
+    handlers: list[Any] = [coroutine, functools.partial(coroutine), AsyncCallable(), generator, None]
+    for handler in handlers:
+        with pytest.raises(TypeError):
+            queue.consume(handler)
+    assert queue.message(message_id).delivery_count == 0
+
+
+def test_handler_that_returns_a_coroutine_does_not_acknowledge(client: Client) -> None:
+    queue = client.queue("wrapped")
+    message_id = queue.enqueue("x")
+    with pytest.raises(TypeError, match="returned a coroutine"):
+        queue.consume(lambda message: asyncio.sleep(0))
+    assert queue.message(message_id).state in ("ready", "delayed")
+
+
+def test_message_lease_is_renewed_while_its_handler_runs(client: Client) -> None:
+    queue, stop = client.queue("slow"), threading.Event()
+    queue.enqueue("x")
+
+    def handle(message: Message) -> None:
+        stop.set()
+        eventually(renewed(message._state))
+        message.check()
+
+    queue.consume(handle, lease=6, stop=stop)
+    assert queue.messages() == []
+
+
+def test_ctrl_c_waits_for_running_handlers(client: Client) -> None:
+    queue = client.queue("interrupted")
+    queue.enqueue("x")
+
+    def handle(message: Message) -> None:
+        signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
+        queue.get()
+
+    with pytest.raises(KeyboardInterrupt):
+        queue.consume(handle, concurrency=2)
+    assert queue.messages() == []
+
+
+def test_stop_interrupts_the_long_poll_of_an_idle_consumer(proxy: FaultyProxy, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("lockservice._sync.deliveries._POLL_WAIT", 600)
+    stop = threading.Event()
+    with ThreadPoolExecutor() as threads, Client(proxy.url) as client:
+        consumer = threads.submit(client.queue("idle").consume, print, stop=stop)
+        eventually(lambda: b"waitMs" in proxy.received)
+        stop.set()
+        consumer.result(TIMEOUT)
+
+
+def test_stopping_consumer_gives_up_its_ack_during_an_outage(
+    client: Client, proxy: FaultyProxy, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("lockservice._sync.deliveries._STOPPING_TIMEOUT", 0.2)
+    client.queue("stopping").enqueue(1)
+    stop = threading.Event()
+
+    def handle(message: Message) -> None:
+        proxy.drops_response_to, proxy.is_down = b"/ack", True
+
+    with Client(proxy.url, retry_timeout=3600) as proxied:
+        consumer = threading.Thread(target=lambda: proxied.queue("stopping").consume(handle, stop=stop), daemon=True)
+        consumer.start()
+        eventually(lambda: proxy.is_down and not proxy.drops_response_to)
+        stop.set()
+        eventually(lambda: not consumer.is_alive())

@@ -1,42 +1,54 @@
-import { type Caller, pathOf } from "./calls.js";
 import type { Schemas } from "./errors.js";
-import { follow, type ServiceEvent } from "./events.js";
+import { type ServiceEvent, watchEvents } from "./events.js";
+import { ARRIVE, checkFields } from "./fields.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
-export type ArriveOptions = Omit<Schemas["ArriveRequest"], "participant" | "waitMs"> & { participant?: string; waitMs?: number; signal?: AbortSignal };
+export type ArriveOptions = Omit<Schemas["ArriveRequest"], "participant" | "waitMs"> & {
+  participant?: string;
+  waitMs?: number;
+  signal?: AbortSignal;
+};
 
-/** Programs wait for each other, then go on together. */
+/** Barriers block their participants until all of them have arrived. */
 export class Barriers {
-  readonly #caller: Caller;
+  readonly #requester: Requester;
   readonly #owner: string;
 
   /** @internal */
-  constructor(caller: Caller, owner: string) {
-    this.#caller = caller;
+  constructor(requester: Requester, owner: string) {
+    this.#requester = requester;
     this.#owner = owner;
   }
 
-  /** Waits until all `parties` have arrived, and returns who they are. @throws BarrierIncomplete when `waitMs` is over. */
-  arrive(name: string, { signal, ...request }: ArriveOptions): Promise<Schemas["GenerationReply"]> {
+  /**
+   * Waits until `parties` participants have arrived, and returns them. `waitMs` is 60,000 by default.
+   * @throws BarrierIncomplete if the wait elapses or the barrier is broken.
+   */
+  async arrive(name: string, options: ArriveOptions): Promise<Schemas["GenerationReply"]> {
+    const { signal, waitMs = 60_000, ...request } = checkFields(options, ARRIVE);
     const body = { participant: this.#owner, ...request };
-    return this.#caller.json({ method: "POST", path: pathOf("barriers", name, "arrive"), body, waitMs: request.waitMs ?? 0, signal });
+    return this.#requester.json({ method: "POST", path: resourcePath("barriers", name, "arrive"), body, waitMs, signal });
   }
 
-  get(name: string): Promise<Schemas["BarrierReply"]> {
-    return this.#caller.json({ path: pathOf("barriers", name) });
+  /** Returns the participants that are waiting at the barrier. */
+  async get(name: string): Promise<Schemas["BarrierReply"]> {
+    return this.#requester.json({ path: resourcePath("barriers", name) });
   }
 
-  /** The barriers at which somebody waits. */
+  /** Lists the barriers that have waiting participants and whose names start with `prefix`. */
   list(prefix = "", options: ListOptions = {}): Listing<Schemas["WaitingBarrierReply"]> {
-    return this.#caller.list("/v1/barriers", { prefix, ...options });
+    return this.#requester.list("barriers", prefix, options);
   }
 
+  /** Yields the barrier's state and then its changes. It reconnects through outages until `signal` is aborted. */
   watch(name: string, signal?: AbortSignal): AsyncGenerator<ServiceEvent<Schemas["BarrierReply"]>, void, undefined> {
-    return follow(this.#caller, pathOf("barriers", name, "events"), signal);
+    return watchEvents(this.#requester, resourcePath("barriers", name, "events"), signal);
   }
 
-  /** Ends the wait of everybody. */
-  async break(name: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: pathOf("barriers", name) });
+  /** Makes all waiting participants fail with `BarrierIncomplete`. */
+  async break(name: string, reason?: string): Promise<void> {
+    await this.#requester.send({ method: "DELETE", path: resourcePath("barriers", name), query: { reason } });
   }
 }

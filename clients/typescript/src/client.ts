@@ -1,21 +1,28 @@
+import { checkCallback, rejectCallback } from "./arguments.js";
 import { Barriers } from "./barriers.js";
-import { Caller, type ClientOptions, variable } from "./calls.js";
 import { Config } from "./config.js";
 import { Counters } from "./counters.js";
-import { Elections } from "./elections.js";
+import { type CampaignOptions, Elections, type LeaderTask } from "./elections.js";
 import type { Schemas } from "./errors.js";
 import { Fences } from "./fences.js";
 import { Groups } from "./groups.js";
-import { Holding } from "./holding.js";
-import type { Lease } from "./lease.js";
-import { type LockOptions, Locks } from "./locks.js";
+import { LeaseManager } from "./lease-manager.js";
+import { type LockLease, type LockOptions, Locks } from "./locks.js";
 import { Once } from "./once.js";
+import { type ClientOptions, resolveOptions } from "./options.js";
 import { Queues } from "./queues.js";
 import { RateLimits } from "./rate-limits.js";
+import { Requester } from "./requester.js";
 import { Schedules } from "./schedules.js";
 import { Semaphores } from "./semaphores.js";
+import { transact, type Transaction } from "./transactions.js";
 
-/** The primitives of a LockService. One client is enough for a program: it renews all that is held in one request. */
+/**
+ * A client for LockService. Create one per process: it pools connections and renews all its leases in one request.
+ *
+ * Methods reject with a `ServiceError` if the service rejects the request or stays unavailable, and with a `TypeError` or `RangeError` for
+ * invalid arguments. A `reason` parameter is recorded in the service's audit log.
+ */
 export class Client implements AsyncDisposable {
   readonly locks: Locks;
   readonly semaphores: Semaphores;
@@ -29,51 +36,75 @@ export class Client implements AsyncDisposable {
   readonly config: Config;
   readonly once: Once;
   readonly fences: Fences;
-  readonly #caller: Caller;
-  readonly #holding: Holding;
+  readonly #requester: Requester;
+  readonly #leases: LeaseManager;
 
-  constructor(options: ClientOptions = {}) {
-    const caller = new Caller(options);
-    const holding = new Holding(caller);
-    const owner = options.owner ?? defaultOwner();
-    this.#caller = caller;
-    this.#holding = holding;
-    this.locks = new Locks(caller, holding, owner);
-    this.semaphores = new Semaphores(caller, holding, owner);
-    this.elections = new Elections(caller, holding, owner);
-    this.groups = new Groups(caller, holding, owner);
-    this.barriers = new Barriers(caller, owner);
-    this.counters = new Counters(caller);
-    this.queues = new Queues(caller, owner);
-    this.schedules = new Schedules(caller);
-    this.rateLimits = new RateLimits(caller);
-    this.config = new Config(caller);
-    this.once = new Once(caller, holding, owner);
-    this.fences = new Fences(caller);
+  /** Takes options, or just the URL of the service. The client connects on its first call. */
+  constructor(options: ClientOptions | ClientOptions["url"] = {}) {
+    if (arguments.length > 1) {
+      throw new TypeError("Client takes one argument. Use new Client({ url, key }).");
+    }
+
+    const settings = resolveOptions(options);
+    const { owner } = settings;
+    const requester = new Requester(settings);
+    const leases = new LeaseManager(requester);
+    this.#requester = requester;
+    this.#leases = leases;
+    this.locks = new Locks(requester, leases, owner);
+    this.semaphores = new Semaphores(requester, leases, owner);
+    this.elections = new Elections(requester, leases, owner);
+    this.groups = new Groups(requester, leases, owner);
+    this.barriers = new Barriers(requester, owner);
+    this.counters = new Counters(requester);
+    this.queues = new Queues(requester, leases, owner);
+    this.schedules = new Schedules(requester);
+    this.rateLimits = new RateLimits(requester);
+    this.config = new Config(requester);
+    this.once = new Once(requester, leases, owner);
+    this.fences = new Fences(requester);
   }
 
-  /** Takes a lock, and holds it until the lease is released: the same as `locks.acquire`. @throws LockHeld */
-  lock(name: string, options?: LockOptions): Promise<Lease<Schemas["LeaseReply"]>> {
+  /**
+   * Acquires a lock, and renews it in the background until the lease is released. Shorthand for `locks.acquire`.
+   * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
+   */
+  async lock(name: string, options?: LockOptions): Promise<LockLease> {
+    rejectCallback(arguments, "client.withLock(name, callback, options)");
     return this.locks.acquire(name, options);
   }
 
-  /** Changes several resources together, or none. */
-  transaction(request: Schemas["TransactionRequest"]): Promise<Schemas["TransactionReply"]> {
-    return this.#caller.json({ method: "POST", path: "/v1/transactions", body: request });
+  /**
+   * Acquires a lock, runs `callback`, releases the lock, and returns the callback's result. The callback should stop when `lease.signal`
+   * is aborted.
+   * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
+   * @throws LeaseLost if the callback succeeded but the lock was lost before it finished.
+   */
+  async withLock<T>(name: string, callback: (lease: LockLease) => Promise<T> | T, options?: LockOptions): Promise<T> {
+    checkCallback("The second argument of withLock(name, callback, options)", callback);
+    return this.#leases.run(await this.locks.acquire(name, options), callback);
   }
 
-  /** Gives back all that is still held. */
+  /** Runs `task` whenever this client is the leader, until `options.signal` is aborted. Shorthand for `elections.runWhileLeader`. */
+  runWhileLeader<T>(name: string, task: LeaderTask<T>, options?: Omit<CampaignOptions, "waitMs">): Promise<T | undefined> {
+    return this.elections.runWhileLeader(name, task, options);
+  }
+
+  /** Applies several operations atomically. In the results, an integer beyond the safe range of `number` is a `bigint`. */
+  transaction(transaction: Transaction): Promise<Schemas["TransactionReply"]> {
+    return transact(this.#requester, this.#leases, transaction);
+  }
+
+  /**
+   * Cancels all waits, consumers and watchers, and releases all leases. It aborts the leases' signals but does not wait for work that is
+   * running under them, so stop that work first. A closed client cannot acquire leases.
+   */
   close(): Promise<void> {
-    return this.#holding.close();
+    this.#requester.close();
+    return this.#leases.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
-
-/** Owners are told apart by their names, so each process needs one of its own. */
-function defaultOwner(): string {
-  const { process } = globalThis as { process?: { pid?: number } };
-  return `${variable("HOSTNAME") ?? "javascript"}:${process?.pid ?? Math.floor(Math.random() * 1e9)}`;
 }

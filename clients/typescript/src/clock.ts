@@ -1,35 +1,59 @@
-/** A reference further ahead than this was not read late: the machine slept. */
-const SLEEP_MS = 50;
+import { fromOs, isLinux } from "./environment.js";
 
-const reference = bootClock() ?? Date.now;
+/** A jump of the reference clock beyond this is taken as a system suspend rather than as measurement noise. */
+const SUSPEND_THRESHOLD_MS = 50;
+
+/** The longest delay that `setTimeout` supports. Longer delays would fire at once. */
+export const MAX_TIMER_MS = 2 ** 31 - 1;
+
+const uptimeMs = () => fromOs((os) => os.uptime() * 1000);
+const reference = isLinux && uptimeMs() !== undefined ? () => uptimeMs()! : Date.now;
 let offset = reference() - performance.now();
-let slept = 0;
+let suspendedMs = 0;
 
 /**
- * Milliseconds on a clock that nobody sets, and that goes on while the machine sleeps. `performance.now()` may stop then, and a holder that wakes up would believe in a
- * lease that is long over. So it is compared with a clock that does not: that of the time since the start on Linux, elsewhere that of the day. What sets the latter
- * forward looks like sleep, which ends leases early; what sets it back changes nothing.
+ * Milliseconds on a monotonic clock that keeps running while the machine is suspended.
+ *
+ * `performance.now()` may stop during a suspend, so a holder would wake up and trust a lease that has expired. It is therefore compared
+ * with a reference clock: the system uptime on Linux, and the wall clock elsewhere. Setting the wall clock forward looks like a suspend
+ * and ends leases early, which is safe. Setting it back has no effect.
  */
 export function now(): number {
   const awake = performance.now();
   const ahead = reference() - awake;
-  if (ahead - offset > SLEEP_MS) {
-    slept += ahead - offset;
+  if (ahead - offset > SUSPEND_THRESHOLD_MS) {
+    suspendedMs += ahead - offset;
   }
 
   offset = ahead;
-  return awake + slept;
+  return awake + suspendedMs;
 }
 
-/** Undefined where programs cannot ask for it. */
-function bootClock(): (() => number) | undefined {
-  const { process } = globalThis as { process?: { platform?: string; getBuiltinModule?(name: string): { uptime(): number } } };
-  try {
-    const system = process?.platform === "linux" ? process.getBuiltinModule?.("node:os") : undefined;
-    system?.uptime();
-    return system && (() => system.uptime() * 1000);
-  } catch {
-    // Deno asks for a permission.
-    return undefined;
+/** Waits for `ms`, or rejects with the signal's reason when it is aborted. */
+export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(
+      () => {
+        unsubscribe();
+        resolve();
+      },
+      Math.min(ms, MAX_TIMER_MS),
+    );
+    const unsubscribe = onAbort(signal, (reason) => {
+      clearTimeout(timer);
+      reject(reason);
+    });
+  });
+}
+
+/** Calls `listener` when the signal is aborted, or at once if it already is. Returns a function that removes the listener. */
+export function onAbort(signal: AbortSignal | undefined, listener: (reason: unknown) => void): () => void {
+  const notify = () => listener(signal!.reason);
+  if (signal?.aborted) {
+    notify();
+  } else {
+    signal?.addEventListener("abort", notify, { once: true });
   }
+
+  return () => signal?.removeEventListener("abort", notify);
 }

@@ -1,89 +1,122 @@
-import { type Answer, type Caller, type Conditions, conditionsOf, pathOf, read, withQuery } from "./calls.js";
+import { checkOptions } from "./arguments.js";
 import { NotFound, type Schemas } from "./errors.js";
-import type { Lease } from "./lease.js";
+import { checkLease, type Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { conditionHeaders, type Conditions, readJson, resourcePath, type Response } from "./request.js";
+import type { Requester } from "./requester.js";
 
-/** How long one request waits for a change: short enough for proxies. */
-const WAIT_MS = 30_000;
+/** How long one request waits for a change. It is below the usual idle timeout of proxies. */
+const POLL_MS = 30_000;
 
-/** A value, and the tag by which it is changed only if it is still the same. */
+/** A configuration value and its version tag. */
 export interface ConfigValue<T = unknown> {
-  /** What JSON says, a string for other text, and else bytes. */
+  /** Parsed JSON, a string for other text types, or else a `Uint8Array`. Integers beyond the safe range of `number` are `bigint`s. */
   value: T;
+  /** Pass it as `ifMatch` to replace this version and no later one. */
   etag: string;
 }
 
 export interface PutOptions extends Conditions {
+  /** Shown in the key's history. */
   comment?: string;
-  /** The key goes when this lease ends. */
+  /** Deletes the key when this lease ends. */
   lease?: Lease;
 }
 
-/** Settings reach all programs when they change. */
+/** Versioned configuration values that clients can watch. */
 export class Config {
-  readonly #caller: Caller;
+  readonly #requester: Requester;
 
   /** @internal */
-  constructor(caller: Caller) {
-    this.#caller = caller;
+  constructor(requester: Requester) {
+    this.#requester = requester;
   }
 
-  /** Puts bytes as they are, and everything else as JSON. @throws PreconditionFailed */
-  put(key: string, value: unknown, options: PutOptions = {}): Promise<Schemas["ConfigReply"]> {
-    const path = withQuery(pathOf("config", key), { comment: options.comment, leaseId: options.lease?.leaseId });
-    return this.#caller.json({ method: "PUT", path, body: value, headers: conditionsOf(options) });
+  /** Stores a `Uint8Array` as raw bytes, and any other value as JSON. @throws PreconditionFailed */
+  async put(key: string, value: unknown, options: PutOptions = {}): Promise<Schemas["ConfigReply"]> {
+    const { comment, lease, ...conditions } = checkOptions(options, ["comment", "lease", "ifMatch", "ifNoneMatch"]);
+    if (value === undefined) {
+      throw new TypeError("value must not be undefined. Use remove to delete a key.");
+    }
+
+    const query = { comment, leaseId: lease && checkLease(lease).leaseId };
+    return this.#requester.json({
+      method: "PUT",
+      path: resourcePath("config", key),
+      query,
+      body: value,
+      headers: conditionHeaders(conditions),
+    });
   }
 
-  /** @throws NotFound */
+  /** Returns the current value, or an earlier `version` that is still in the history. @throws NotFound */
   async get<T = unknown>(key: string, version?: number): Promise<ConfigValue<T>> {
-    return valueIn<T>(await this.#caller.send({ path: withQuery(pathOf("config", key), { version }) }));
+    return readValue<T>(await this.#requester.send({ path: resourcePath("config", key), query: { version } }));
   }
 
-  /** The value as it is, and then each other one, until the reader stops or the signal is aborted; undefined while there is none. Values that lasted for a moment may be missed. */
+  /**
+   * Yields the current value and then each new one, or `undefined` while the key does not exist. Short-lived values may be skipped. It
+   * retries through outages until `signal` is aborted.
+   */
   async *watch<T = unknown>(key: string, signal?: AbortSignal): AsyncGenerator<ConfigValue<T> | undefined, void, undefined> {
-    let known: ConfigValue<T> | undefined;
-    for (let waitMs = 0; ; waitMs = WAIT_MS) {
-      const headers: Record<string, string> = known ? { "If-None-Match": known.etag } : {};
+    const path = resourcePath("config", key);
+    let current: ConfigValue<T> | undefined;
+    for (let waitMs = 0; ; waitMs = POLL_MS) {
+      const headers: Record<string, string> = current ? { "If-None-Match": current.etag } : {};
       try {
-        const answer = await this.#caller.send({ path: withQuery(pathOf("config", key), { waitMs }), headers, waitMs, signal });
-        if (answer.status !== 304) {
-          known = valueIn<T>(answer);
-          yield known;
+        const response = await this.#requester.send({ path, headers, waitMs, signal, retryForever: true });
+        if (response.status !== 304) {
+          current = readValue<T>(response);
+          yield current;
         }
       } catch (error) {
         if (!(error instanceof NotFound)) {
           throw error;
         }
 
-        if (known || waitMs === 0) {
-          known = undefined;
+        if (current || waitMs === 0) {
+          current = undefined;
           yield undefined;
         }
       }
     }
   }
 
-  /** All keys; with `values` their values, too. */
-  list(prefix = "", { values, ...options }: ListOptions & { values?: boolean } = {}): Listing<Schemas["ConfigItem"]> {
-    return this.#caller.list("/v1/config", { prefix, ...options, ...(values && { values: "true" }) });
+  /** Lists the keys that start with `prefix`. With `values`, the items include their values. */
+  list(prefix = "", options: ListOptions & { values?: boolean } = {}): Listing<Schemas["ConfigItem"]> {
+    return this.#requester.list("config", prefix, options, ["values"]);
   }
 
+  /** Returns the retained versions, newest first. */
   async history(key: string): Promise<Schemas["ConfigReply"][]> {
-    return (await this.#caller.json<Schemas["ConfigHistoryReply"]>({ path: pathOf("config", key, "history") })).items;
+    return (await this.#requester.json<Schemas["ConfigHistoryReply"]>({ path: resourcePath("config", key, "history") })).items;
   }
 
-  /** Puts an earlier value again. */
-  rollBack(key: string, version: number, conditions: Conditions = {}, reason?: string): Promise<Schemas["ConfigReply"]> {
-    return this.#caller.json({ method: "POST", path: withQuery(pathOf("config", key, "rollback"), { reason }), body: { version }, headers: conditionsOf(conditions) });
+  /** Stores the value of an earlier version as a new version. */
+  async rollBack(key: string, version: number, conditions: Conditions = {}, reason?: string): Promise<Schemas["ConfigReply"]> {
+    const path = resourcePath("config", key, "rollback");
+    return this.#requester.json({ method: "POST", path, query: { reason }, body: { version }, headers: conditionHeaders(conditions) });
   }
 
+  /** Deletes the key. @throws PreconditionFailed */
   async remove(key: string, conditions: Conditions = {}, reason?: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: withQuery(pathOf("config", key), { reason }), headers: conditionsOf(conditions) });
+    await this.#requester.send({
+      method: "DELETE",
+      path: resourcePath("config", key),
+      query: { reason },
+      headers: conditionHeaders(conditions),
+    });
   }
 }
 
-function valueIn<T>(answer: Answer): ConfigValue<T> {
-  const type = answer.headers.get("Content-Type") ?? "";
-  const value = /^application\/(.+\+)?json/.test(type) ? read<T>(answer) : type.startsWith("text/") ? new TextDecoder().decode(answer.bytes) : new Uint8Array(answer.bytes);
-  return { value: value as T, etag: answer.headers.get("ETag") ?? "" };
+function readValue<T>(response: Response): ConfigValue<T> {
+  const type = response.header("Content-Type") ?? "";
+  let value: unknown = response.body;
+  if (/^application\/(.+\+)?json/.test(type)) {
+    value = readJson(response);
+  } else if (type.startsWith("text/")) {
+    value = new TextDecoder().decode(response.body);
+  }
+
+  return { value: value as T, etag: response.header("ETag") ?? "" };
 }

@@ -1,165 +1,262 @@
-import { type Call, type Caller, newKey, pathOf, read } from "./calls.js";
-import { now } from "./clock.js";
-import { LeaseLost, OutcomeUnknown, type Schemas, Unavailable } from "./errors.js";
+import { checkCallback, checkCompleted, checkDuration, checkOptions } from "./arguments.js";
+import { now, onAbort } from "./clock.js";
+import { LeaseLost, type Schemas } from "./errors.js";
+import { checkFields } from "./fields.js";
+import { hideField } from "./json.js";
+import type { LeaseManager } from "./lease-manager.js";
 import { type Held, Lease } from "./lease.js";
-import { errorOf } from "./problems.js";
-import { Renewals } from "./renewals.js";
+import { clientProblem, toError } from "./problems.js";
+import { type Renewal, Renewer } from "./renewer.js";
+import { readJson, type Request, resourcePath, type Response } from "./request.js";
+import type { Requester } from "./requester.js";
 
-/** How long one request waits for messages: short enough for proxies. */
-const WAIT_MS = 30_000;
+/** How long one dequeue request waits. It is below the usual idle timeout of proxies. */
+const POLL_MS = 30_000;
+const MAX_MESSAGES_PER_REQUEST = 100;
+const MAX_RETRY_DELAY_MS = 604_800_000;
 
+/** How long a stopping consumer retries an ack or nack. Kubernetes kills a process 30 s after SIGTERM. */
+const STOPPING_TIMEOUT_MS = 10_000;
+
+/** The service stores at most this many characters of a failure reason. */
+const MAX_REASON_LENGTH = 1_000;
+
+/** A delivered message. Its secret `leaseId` is omitted when the message is logged, serialized or spread. */
 export type Message<T> = Schemas["MessageReply"] & { body: T };
 
-/** Works on a message. The lease is lost when others may soon get the message. */
-export type Handler<T> = (message: Message<T>, lease: Omit<Held, "fencingToken">) => Promise<void> | void;
+/** Processes one message. `lease.signal` is aborted if the message's lease is lost, after which another consumer may receive it. */
+export type Handler<T> = (message: Message<T>, lease: Omit<Held, "fencingToken">) => unknown;
 
 export interface ConsumeOptions {
-  /** How many messages are worked on at once. Default 1. */
+  /** How many messages are processed at the same time. Default: 1. */
   concurrency?: number;
-  /** For how long a message is hidden from others if this process dies. Default 30,000. It is extended while the handler works. */
+  /** How long a message stays hidden from other consumers if this process dies. It is extended while the handler runs. Default: 30,000. */
   leaseMs?: number;
-  /** After what time a message comes back whose handler failed, doubled with each delivery up to five minutes. Default 1,000. */
+  /** The delay before a message is redelivered after its handler failed, up to 7 days. Default: the queue's `backoffMs`, initially 0. */
   retryDelayMs?: number;
-  /** Ends the work. */
+  /** Stops the consumer gracefully: it takes no more messages and waits for the running handlers. */
   signal?: AbortSignal;
-  /** Hears of failed handlers, and of acknowledgements that came too late. Default: `console.error`. */
+  /** Called when a handler fails or a message cannot be acknowledged. By default the error goes to the client's logger. */
   onError?: (error: unknown, message: Schemas["MessageReply"]) => void;
 }
 
-const LONGEST_DELAY_MS = 300_000;
+/** @internal */
+export function readMessages<T>(response: Response): Message<T>[] {
+  return readJson<{ messages: Message<T>[] }>(response).messages.map((message) => hideField(message, "leaseId"));
+}
 
-/** In characters, of what a message remembers of a failure. */
-const LONGEST_REASON = 1_000;
+/** Returns messages to the queue that may have been delivered after the caller stopped waiting. @internal */
+export async function returnAbandoned(requester: Requester, queue: string, replay: () => Promise<Response>): Promise<void> {
+  try {
+    const leaseIds = readMessages(await replay()).map((message) => message.leaseId);
+    if (leaseIds.length > 0) {
+      const signal = AbortSignal.timeout(STOPPING_TIMEOUT_MS);
+      await requester.send({ method: "POST", path: resourcePath("queues", queue, "nack"), body: { leaseIds, delayMs: 0 }, signal });
+    }
+  } catch {
+    // The messages are redelivered when their leases expire.
+  }
+}
 
-/** Takes messages of one queue whenever a handler is free, and extends all their leases in one request. */
+/** Dequeues messages whenever a handler slot is free, and extends their leases in batches. @internal */
 export class Consumer<T> {
-  readonly #caller: Caller;
+  readonly #requester: Requester;
+  readonly #leases: LeaseManager;
   readonly #owner: string;
-  readonly #name: string;
+  readonly #queue: string;
   readonly #handler: Handler<T>;
   readonly #options: ConsumeOptions;
   readonly #leaseMs: number;
-  readonly #renewals: Renewals;
+  readonly #renewer: Renewer;
+  readonly #handling = new Set<Promise<void>>();
+  readonly #returning = new Set<Promise<void>>();
+  /** For each ack or nack in flight, the function that starts its stopping timeout. */
+  readonly #settling = new Set<() => void>();
+  #isStopping = false;
 
-  constructor(caller: Caller, owner: string, name: string, handler: Handler<T>, options: ConsumeOptions) {
-    this.#caller = caller;
+  constructor(requester: Requester, leases: LeaseManager, owner: string, queue: string, handler: Handler<T>, options: ConsumeOptions) {
+    checkCallback("handler", handler);
+    checkConsumeOptions(options);
+    this.#requester = requester;
+    this.#leases = leases;
     this.#owner = owner;
-    this.#name = name;
+    this.#queue = queue;
     this.#handler = handler;
     this.#options = options;
     this.#leaseMs = options.leaseMs ?? 30_000;
-    this.#renewals = new Renewals(
+    this.#renewer = new Renewer(
+      MAX_MESSAGES_PER_REQUEST,
       (leaseIds) => this.#extend(leaseIds),
-      () => caller.tryNext(),
+      () => requester.failOver(),
     );
   }
 
   async run(): Promise<void> {
-    const { concurrency = 1, signal } = this.#options;
-    const working = new Set<Promise<void>>();
+    const { concurrency = 1 } = this.#options;
+    const { signal, dispose } = this.#requester.cancellation(this.#options.signal);
+    onAbort(signal, () => this.#beginStopping());
     try {
-      while (!signal?.aborted) {
-        for (const lease of await this.#take(concurrency - working.size)) {
-          const work = this.#work(lease).finally(() => working.delete(work));
-          working.add(work);
-        }
-
-        if (working.size >= concurrency) {
-          await Promise.race(working);
+      while (!signal.aborted) {
+        await this.#receive(Math.min(concurrency - this.#handling.size, MAX_MESSAGES_PER_REQUEST), signal);
+        if (this.#handling.size >= concurrency) {
+          await Promise.race(this.#handling);
         }
       }
-    } finally {
-      await Promise.all(working);
-    }
-  }
-
-  async #take(max: number): Promise<Lease<MessageGrant<T>>[]> {
-    const { signal } = this.#options;
-    const call: Call = { ...this.#post("dequeue", { max, waitMs: WAIT_MS, leaseMs: this.#leaseMs, owner: this.#owner }), waitMs: WAIT_MS, signal, key: newKey() };
-    // The answer does not say how long it was held back, so the leases count from before the request. If that took long, they are extended first.
-    let sentAt = now();
-    try {
-      let { messages } = read<{ messages: Message<T>[] }>(await this.#caller.send(call));
-      if (messages.length > 0 && now() - sentAt > this.#leaseMs / 10) {
-        const extended = await this.#extend(messages.map((message) => message.leaseId));
-        sentAt = extended.sentAt;
-        messages = messages.filter((message) => extended.lasting.has(message.leaseId));
-      }
-
-      return messages.map((message) => this.#hold(message, sentAt));
     } catch (error) {
-      if (signal?.aborted) {
-        await this.#giveBack(call);
-      } else if (!(error instanceof Unavailable || error instanceof OutcomeUnknown)) {
+      if (!signal.aborted) {
         throw error;
       }
-
-      // The service was away for the time of one call; a consumer has more.
-      return [];
-    }
-  }
-
-  #hold(message: Message<T>, sentAt: number): Lease<MessageGrant<T>> {
-    const grant = { message, leaseId: message.leaseId, fencingToken: 0, ttlMs: this.#leaseMs };
-    const lease: Lease<MessageGrant<T>> = new Lease(grant, this.#leaseMs / 5, sentAt + this.#leaseMs, async () => this.#renewals.remove(lease));
-    this.#renewals.add(lease);
-    return lease;
-  }
-
-  async #work(lease: Lease<MessageGrant<T>>): Promise<void> {
-    const { message, leaseId } = lease.grant;
-    const { retryDelayMs = 1_000, onError = (error) => console.error(`Message ${message.messageId} of the queue ${this.#name} comes back.`, error) } = this.#options;
-    try {
-      let answer = this.#post("ack", { leaseIds: [leaseId] });
-      try {
-        await this.#handler(message, lease);
-      } catch (error) {
-        onError(error, message);
-        const delayMs = Math.min(retryDelayMs * 2 ** (message.deliveryCount - 1), LONGEST_DELAY_MS);
-        const reason = [...String(error)].slice(0, LONGEST_REASON).join("");
-        answer = this.#post("nack", { leaseIds: [leaseId], delayMs, reason });
-      }
-
-      await this.#caller.send(answer);
-    } catch (error) {
-      onError(error, message);
     } finally {
-      await lease.release();
+      dispose();
+      this.#beginStopping();
+      await Promise.all([...this.#handling, ...this.#returning]);
     }
   }
 
-  /** The consumer ended while it waited, and nobody knows whether it got messages in that moment. The same request, which does not wait any more, tells. */
-  async #giveBack(call: Call): Promise<void> {
-    try {
-      const answer = await this.#caller.send({ ...call, headers: { Prefer: "wait=0" }, waitMs: 0, signal: undefined });
-      const leaseIds = read<Schemas["DequeueReply"]>(answer).messages.map((message) => message.leaseId);
-      if (leaseIds.length > 0) {
-        await this.#caller.send(this.#post("nack", { leaseIds, delayMs: 0 }));
+  #beginStopping(): void {
+    this.#isStopping = true;
+    this.#settling.forEach((startTimeout) => startTimeout());
+  }
+
+  /** Waits for up to `max` messages and starts their handlers. */
+  async #receive(max: number, signal: AbortSignal): Promise<void> {
+    const request = this.#post("dequeue", { max, leaseMs: this.#leaseMs, owner: this.#owner });
+    const onAbandoned = (replay: () => Promise<Response>) => this.#return(replay);
+    // The response does not say when the leases began, so they are counted from before the request. After a long wait that leaves too
+    // little time, so they are extended before the handlers start.
+    let leasedAt = now();
+    const response = await this.#requester.send({ ...request, waitMs: POLL_MS, retryForever: true, signal, onAbandoned });
+    let messages = readMessages<T>(response);
+    if (messages.length > 0 && now() - leasedAt > this.#leaseMs / 10) {
+      try {
+        const { sentAt, ttls } = await this.#extend(messages.map((message) => message.leaseId));
+        leasedAt = sentAt;
+        messages = messages.filter((message) => ttls.has(message.leaseId));
+      } catch (error) {
+        this.#return(async () => response);
+        return this.#requester.backOff(request.path, error, signal);
       }
-    } catch {
-      // They come back when their leases end.
+    }
+
+    for (const message of messages) {
+      const task = this.#handle(message, leasedAt).finally(() => this.#handling.delete(task));
+      this.#handling.add(task);
     }
   }
 
-  async #extend(leaseIds: string[]): Promise<{ sentAt: number; lasting: Map<string, number> }> {
-    const answer = await this.#caller.sendOnce(this.#post("extend", { leaseIds, leaseMs: this.#leaseMs }));
-    const error = answer.problem && errorOf(answer.problem);
-    if (error && !(error instanceof LeaseLost)) {
+  async #handle(message: Message<T>, leasedAt: number): Promise<void> {
+    const { leaseId } = message;
+    const lease = new Lease({ leaseId, fencingToken: 0, ttlMs: this.#leaseMs }, this.#leaseMs / 5, leasedAt + this.#leaseMs, {
+      renew: async (lease) => this.#renewer.apply([lease], await this.#extend([leaseId])),
+      release: async () => true,
+    });
+    this.#renewer.add(lease);
+    let settlement = this.#post("ack", { leaseIds: [leaseId] });
+    try {
+      checkCompleted("The handler", await this.#handler(message, lease));
+    } catch (error) {
+      void this.#report(error, message);
+      const reason = [...describe(error)].slice(0, MAX_REASON_LENGTH).join("");
+      settlement = this.#post("nack", { leaseIds: [leaseId], delayMs: this.#options.retryDelayMs, reason });
+    }
+
+    try {
+      await this.#settle(settlement);
+    } catch (error) {
+      void this.#report(error, message);
+    } finally {
+      lease.markReleased();
+      this.#renewer.remove(lease);
+    }
+  }
+
+  /** Sends an ack or nack. Once the consumer is stopping, the retries end after `STOPPING_TIMEOUT_MS`. */
+  async #settle(request: Request): Promise<void> {
+    const controller = new AbortController();
+    const detail = "The consumer stopped before the service confirmed the ack or nack.";
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const startTimeout = () => {
+      timer ??= setTimeout(() => controller.abort(toError(clientProblem("outcome-unknown", detail))), STOPPING_TIMEOUT_MS);
+    };
+    this.#settling.add(startTimeout);
+    if (this.#isStopping) {
+      startTimeout();
+    }
+
+    try {
+      await this.#requester.send({ ...request, retryTooManyRequests: true, signal: controller.signal });
+    } finally {
+      this.#settling.delete(startTimeout);
+      clearTimeout(timer);
+    }
+  }
+
+  /** A failing `onError` must not keep the message from being returned, or stop the consumer. */
+  async #report(error: unknown, message: Message<T>): Promise<void> {
+    const { onError } = this.#options;
+    const subject = `message ${message.messageId} of queue "${this.#queue}"`;
+    if (!onError) {
+      this.#requester.warn(`${subject} was not acknowledged: ${(error instanceof Error && error.stack) || describe(error)}`);
+      return;
+    }
+
+    try {
+      await onError(error, message);
+    } catch (failure) {
+      this.#requester.warn(`onError failed for ${subject}: ${describe(failure)}`);
+    }
+  }
+
+  #return(replay: () => Promise<Response>): void {
+    const task = this.#leases.track(returnAbandoned(this.#requester, this.#queue, replay)).finally(() => this.#returning.delete(task));
+    this.#returning.add(task);
+  }
+
+  async #extend(leaseIds: string[]): Promise<Renewal> {
+    try {
+      const response = await this.#requester.sendOnce(this.#post("extend", { leaseIds, leaseMs: this.#leaseMs }));
+      const lost = new Set(readJson<Schemas["ExtendReply"]>(response).lost);
+      return { sentAt: response.sentAt, ttls: new Map(leaseIds.filter((id) => !lost.has(id)).map((id) => [id, this.#leaseMs])) };
+    } catch (error) {
+      if (error instanceof LeaseLost) {
+        return { sentAt: now(), ttls: new Map() };
+      }
+
       throw error;
     }
-
-    const lost = new Set(error ? leaseIds : read<Schemas["ExtendReply"]>(answer).lost);
-    return { sentAt: answer.sentAt, lasting: new Map(leaseIds.filter((id) => !lost.has(id)).map((id) => [id, this.#leaseMs])) };
   }
 
-  #post(verb: string, body: object): Call {
-    return { method: "POST", path: pathOf("queues", this.#name, verb), body };
+  #post(operation: string, body: object): Request {
+    return { method: "POST", path: resourcePath("queues", this.#queue, operation), body };
   }
 }
 
-interface MessageGrant<T> {
-  message: Message<T>;
-  leaseId: string;
-  fencingToken: number;
-  ttlMs: number;
+function checkConsumeOptions(options: ConsumeOptions): void {
+  checkOptions(options, ["concurrency", "leaseMs", "retryDelayMs", "signal", "onError"]);
+  const { concurrency = 1, leaseMs, retryDelayMs = 0, onError } = options;
+  checkFields({ concurrency, leaseMs }, { concurrency: "integer", leaseMs: "integer" });
+  if (concurrency < 1) {
+    throw new RangeError(`concurrency must be a positive integer, but got ${concurrency}.`);
+  }
+
+  if (!Number.isInteger(checkDuration("retryDelayMs", retryDelayMs)) || retryDelayMs > MAX_RETRY_DELAY_MS) {
+    throw new RangeError(`retryDelayMs must be an integer up to ${MAX_RETRY_DELAY_MS}, but got ${retryDelayMs}.`);
+  }
+
+  if (onError !== undefined) {
+    checkCallback("onError", onError);
+  }
+}
+
+/** Converts anything that a handler can throw into one line that the service accepts as a failure reason. */
+function describe(error: unknown): string {
+  try {
+    return (
+      String(error)
+        .replace(/[\p{Cc}\p{Cs}]+/gu, " ")
+        .trim() || "Handler failed"
+    );
+  } catch {
+    return "Handler failed";
+  }
 }

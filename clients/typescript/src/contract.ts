@@ -4,26 +4,6 @@
  */
 
 export interface paths {
-    "/v1/locks": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * List held locks
-         * @description Sorted by name, up to `limit` of those that begin with `prefix` and are held. `next` is what to give as `after` for the next page, null on the last one. A lock held throughout the request is listed; one that comes or goes meanwhile may be missing.
-         */
-        get: operations["listLocks"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/locks/{name}/acquire": {
         parameters: {
             query?: never;
@@ -35,7 +15,7 @@ export interface paths {
         put?: never;
         /**
          * Acquire a lock
-         * @description Grants a lease on the lock, at once if it is free, or in its turn within `waitMs`: the highest `priority` first, and first come, first served within each. The lease is yours until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew it before. Hand `fencingToken` to whatever the lock protects, so that it can refuse a holder that overslept. Disconnecting ends the wait.
+         * @description Grants a lease on the lock. If the lock is held, the request waits for up to `waitMs` and then fails with `lock-held`. Waiters are served by `priority`, then in arrival order; disconnecting cancels the wait. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `fencingToken` with your writes, so that your storage can reject a client that stalled and lost its lease.
          */
         post: operations["acquireLock"];
         delete?: never;
@@ -54,30 +34,10 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Renew a lease
-         * @description The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.
+         * Renew a lock
+         * @description Restarts the lease's TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease. If the lease has a `maxHoldMs`, renewals do not extend it beyond that time. Fails with `lease-lost` if the lease has already ended.
          */
         post: operations["renewLock"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/locks/{name}/convert": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Share a lock that you hold, or have it alone
-         * @description From exclusive to shared it is done at once, and nobody has the lock in between; who waits right behind to share it gets it, too. From shared to exclusive you wait for the other holders, before all others who wait. If the time is over, or another holder wants the same, you go on sharing the lock. The lease stays the same and is renewed, counted from the sending of this request, plus `waitedMs`. `fencingToken` is a new one. A lock that has this mode already keeps its token.
-         */
-        post: operations["convertLock"];
         delete?: never;
         options?: never;
         head?: never;
@@ -95,9 +55,129 @@ export interface paths {
         put?: never;
         /**
          * Release a lock
-         * @description Ends the lease; the next waiter gets the lock at once, or when `minHoldMs` is over.
+         * @description Ends the lease. The next waiter gets the lock immediately, or once the lease's `minHoldMs` has elapsed. Fails with `lease-lost` if the lease has already ended.
          */
         post: operations["releaseLock"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/counters/{name}/increment": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Increment a counter
+         * @description Atomically adds `by` to the counter, and creates the counter if it does not exist. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. If the result would be outside `min` and `max` or overflow 64 bits, the request fails with `counter-out-of-range` and the counter is unchanged.
+         */
+        post: operations["incrementCounter"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/queues/{name}/enqueue": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Enqueue messages
+         * @description Send one message in `body`, or an atomic batch of up to 100 in `messages`. The first enqueue creates the queue. Fails with `queue-full` if the queue would exceed its `maxLength`.
+         */
+        post: operations["enqueueMessages"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/queues/{name}/dequeue": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Dequeue messages
+         * @description Leases up to `max` messages, by priority and then in enqueue order. If none is available, the request waits for up to `waitMs` and then returns an empty list, with `paused` showing whether the queue is paused. Acknowledge each message after you have processed it. A message that is not acknowledged within `leaseMs` (the visibility timeout) returns to its original queue position and is delivered again. The response has fewer than `max` messages if their bodies exceed 4 MiB.
+         */
+        post: operations["dequeueMessages"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/queues/{name}/ack": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Acknowledge messages
+         * @description Deletes the messages permanently. Leases that had already ended are listed in `lost`. If the request has only one lease and that lease has ended, the response is 410 `lease-lost`, with the same `lost` field.
+         */
+        post: operations["ackMessages"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/locks": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List locks
+         * @description Lists the locks that are held, and those in their lock delay or minimum hold (`held` is false). Returns up to `limit` locks whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. A lock that is acquired or released during the request may be missing.
+         */
+        get: operations["listLocks"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/locks/{name}/convert": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Upgrade or downgrade a lock
+         * @description Changes the mode of a lock that you hold, without releasing it. A downgrade to `shared` is immediate and also admits the shared waiters at the front of the queue. An upgrade to `exclusive` waits up to `waitMs` for the other holders, ahead of all other waiters. If it times out, or another holder is already upgrading, you keep your shared lock. On success the lease keeps its id, is renewed (count `waitedMs` + `ttlMs` from when you sent this request) and gets a new `fencingToken`. If the lock already has the requested mode, the token does not change.
+         */
+        post: operations["convertLock"];
         delete?: never;
         options?: never;
         head?: never;
@@ -114,8 +194,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Verify a holder
-         * @description Linearizable: whether the token, or the lease, is that of a holder of this lock now. For resources that cannot remember the highest token themselves; what was valid a moment ago need not be any more. Holders that share a lock and were granted it in one transaction have the same token, which is valid for as long as one of them holds the lock: to tell them apart, verify the lease.
+         * Verify a lock's holder
+         * @description Checks whether a fencing token or lease id belongs to a current holder of the lock. Use it for resources that cannot track the highest token themselves. The read is linearizable, but the lease can end right after the check. Shared holders that were granted the lock together have the same token, which is valid while any of them holds the lock; verify the lease id to tell them apart.
          */
         post: operations["verifyLock"];
         delete?: never;
@@ -132,15 +212,15 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * See who holds a lock and who waits
-         * @description Linearizable. A lock that nobody holds is answered as well, with `held: false`: locks need no creation.
+         * Get a lock's holders and waiters
+         * @description The read is linearizable. Locks do not need to be created, so an unknown name returns `held: false` rather than 404.
          */
         get: operations["getLock"];
         put?: never;
         post?: never;
         /**
          * Force-release a lock
-         * @description Ends the leases of all present holders at once, whoever they are, and opens a lock that is closed; they learn it as `lease-lost`. Waiters stay, and the next one gets the lock, after the lease's own `lockDelayMs` if it has one. Also answered with 204 if nobody held it. Who did it, and why, is logged.
+         * @description Revokes the leases of all current holders, and cancels a lock delay or minimum hold that is in progress. The holders get `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease's `lockDelayMs`, if it has one. Returns 204 even if the lock was free. The caller and the reason are logged.
          */
         delete: operations["forceReleaseLock"];
         options?: never;
@@ -156,8 +236,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Follow a lock
-         * @description Server-sent events, as they happen: `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired`, `broken`. The first event is `resync` with the state of the lock, and so is whichever comes where some may be missing. The stream does not end before its reader disconnects. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. For information: an event comes a moment after what it tells.
+         * Watch a lock
+         * @description Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the lock's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. Events arrive after the change, so do not rely on them for mutual exclusion.
          */
         get: operations["listenToLock"];
         put?: never;
@@ -176,8 +256,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * See who waits for whom
-         * @description Over all locks that you may read, and all instances. Owners who wait for each other are in `deadlocks`; they go on when one of them gives up, or its lease ends. Owners are told apart by their names.
+         * Get the wait-for graph and deadlocks
+         * @description Shows which owner is waiting for which, across all instances, for the locks that you may read. `deadlocks` lists the cycles. A deadlock lasts until one of its owners stops waiting, releases a lock or loses its lease. Owners are identified by the `owner` field, so give each process a unique one.
          */
         get: operations["getWaits"];
         put?: never;
@@ -198,8 +278,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Renew many leases at once
-         * @description The heartbeat of a process: up to 1,000 leases of any kinds in one request, and few transactions. Each now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Those that have ended are returned as `lost`, and the answer is 200 all the same. They are renewed in parts: 503 if none was, 504 if some may have been; just send the request again.
+         * Renew several leases
+         * @description Renews up to 1,000 leases of any kind except message leases, so that a process needs only one heartbeat. Each TTL restarts from when you sent this request; send `ttlMs` to change it. Leases that have ended are listed in `lost`, and the status is still 200. The request is not atomic: 503 means that no lease was renewed, and 504 that some may have been. It is safe to retry.
          */
         post: operations["renewLeases"];
         delete?: never;
@@ -218,8 +298,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Release many leases at once
-         * @description Up to 1,000 leases of any kinds. Those that had ended before are returned as `lost`. They are released in parts: 503 if none was, 504 if some may have been. Sending the request again is safe; `lost` then has what the first one released.
+         * Release several leases
+         * @description Releases up to 1,000 leases of any kind except message leases. Leases that had already ended are listed in `lost`. The request is not atomic: 503 means that no lease was released, and 504 that some may have been. It is safe to retry; leases that the first attempt released are then listed in `lost`.
          */
         post: operations["releaseLeases"];
         delete?: never;
@@ -228,7 +308,7 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/leases/broken": {
+    "/v1/leases/revoked": {
         parameters: {
             query?: never;
             header?: never;
@@ -236,10 +316,10 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Follow the leases that are force-released
-         * @description Server-sent events: `broken`, with the fencing token of the lease, whoever has it. One stream is enough for all that a program holds: when one of its own tokens comes, it renews that lease, and is told whether it is lost. The first event is `resync`, and so is whichever comes where some may be missing: renew all.
+         * Watch for revoked leases
+         * @description Streams a `revoked` server-sent event with the fencing token of each lease that is force-released, for all clients. One stream covers all the leases of a process: if an event has one of your tokens, renew that lease to check whether you lost it. A `resync` event is sent first, and again whenever events may have been missed; renew all your leases when you receive it.
          */
-        get: operations["listenToBrokenLeases"];
+        get: operations["listenToRevokedLeases"];
         put?: never;
         post?: never;
         delete?: never;
@@ -256,8 +336,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Look up a lease
-         * @description Linearizable. What is left of the lease is about right; to be sure of it, renew. The lease id is a secret: a proxy that logs paths logs it. Leases on messages of queues are not known here: to `extend` one tells whether it lasts.
+         * Get a lease
+         * @description The read is linearizable, but `remainingMs` is approximate; renew the lease to be sure how long it lasts. The lease id is a secret, and a proxy that logs paths will log it. Leases on queue messages cannot be looked up here; use `extend` to check them.
          */
         get: operations["getLease"];
         put?: never;
@@ -276,8 +356,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Follow a lease to its end
-         * @description Server-sent events for the holder: `expiring-soon`, again after every renewal, and then `released`, `expired` or `broken`, which ends the stream; it does not end before the lease does. A holder that hears nothing must still count its lease itself.
+         * Watch a lease
+         * @description Streams server-sent events for one lease: `expiring-soon` at most once per renewal, and finally `released`, `expired` or `revoked`, which ends the stream. Events can be delayed or lost with the connection, so the holder must still track the TTL itself.
          */
         get: operations["listenToLease"];
         put?: never;
@@ -298,8 +378,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Acquire several locks at once
-         * @description Grants one lease on all of the locks, or on none: at once if all are free, or in arrival order of each within `waitMs`. Callers that name the same locks in different orders never wait for each other. The lease is yours until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew it before, with one request for all. Everything else is as for a single lock, which these are: others see them with `GET /v1/locks/{name}`, and wait for them there. Disconnecting ends the wait.
+         * Acquire several locks atomically
+         * @description Grants one lease on all of the locks, or on none. If any lock is held, the request joins every lock's queue and waits for up to `waitMs`; disconnecting cancels the wait. Multi-lock requests cannot deadlock with each other, in whatever order they list the locks. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, and one renewal covers all the locks. They are ordinary locks, which other clients can read and wait for at `/v1/locks/{name}`.
          */
         post: operations["acquireLocks"];
         delete?: never;
@@ -318,8 +398,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Renew a lease on several locks
-         * @description The lease on all of them now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.
+         * Renew a multi-lock
+         * @description Restarts the TTL of the lease on all of its locks, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease.
          */
         post: operations["renewLocks"];
         delete?: never;
@@ -338,8 +418,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Release several locks
-         * @description Ends the lease on all of its locks at one moment; the next waiters get them at once.
+         * Release a multi-lock
+         * @description Releases all of the lease's locks atomically. The next waiters get them immediately.
          */
         post: operations["releaseLocks"];
         delete?: never;
@@ -358,8 +438,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Stand as a candidate
-         * @description Grants leadership, at once if nobody leads, or in arrival order within `waitMs`. It is yours until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew it before. Hand `term` to everybody who takes your commands, so that they can refuse those of older leaders. A candidate that is told `not-elected` never led. Disconnecting ends the candidacy.
+         * Campaign for leadership
+         * @description Makes the candidate the leader. If there already is a leader, the request waits for up to `waitMs` and then fails with `not-elected`, in which case the candidate never led. Candidates are elected by `priority`, then in arrival order; disconnecting withdraws the candidate. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `term` with your commands, so that their recipients can reject commands from an earlier leader.
          */
         post: operations["campaign"];
         delete?: never;
@@ -379,7 +459,7 @@ export interface paths {
         put?: never;
         /**
          * Renew leadership
-         * @description The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.
+         * @description Restarts the lease's TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease. Fails with `lease-lost` if the lease has already ended.
          */
         post: operations["renewLeadership"];
         delete?: never;
@@ -399,7 +479,7 @@ export interface paths {
         put?: never;
         /**
          * Change the leader's value
-         * @description Only while it leads. Does not renew the lease: go on counting it from where you did.
+         * @description Publishes a new value without a new election. Only the current leader can do this. The request does not renew the lease.
          */
         post: operations["proclaim"];
         delete?: never;
@@ -419,7 +499,7 @@ export interface paths {
         put?: never;
         /**
          * Resign leadership
-         * @description The first in the queue leads next, or the candidate named as `successor`, if it stands. If several have that name, one of your own principal comes first.
+         * @description Ends the leader's lease. The candidate named in `successor` is elected if it is waiting; otherwise the first waiting candidate is. If several candidates have the successor's name, one that belongs to your principal is preferred.
          */
         post: operations["resign"];
         delete?: never;
@@ -436,15 +516,15 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * See who leads and who stands
-         * @description Linearizable. With `waitMs` it is answered once there is a leader whose term is above `after`, or when the time is over. An election that nobody stands in is answered as well, with `leader: null`: elections need no creation.
+         * Get the leader, or wait for one
+         * @description Returns the leader and the waiting candidates. The read is linearizable. With `waitMs`, the request waits until there is a leader whose term is greater than `after`, and returns the current state if it times out. Elections do not need to be created, so an unknown name returns `leader: null` rather than 404.
          */
         get: operations["getElection"];
         put?: never;
         post?: never;
         /**
          * Depose the leader
-         * @description Ends the present leader's lease at once, whoever it is; it learns that as `lease-lost`. The next candidate leads. Also answered with 204 if nobody led. Who did it, and why, is logged.
+         * @description Revokes the current leader's lease and elects the next candidate. The deposed leader gets `lease-lost` on its next request. Returns 204 even if there was no leader. The caller and the reason are logged.
          */
         delete: operations["deposeLeader"];
         options?: never;
@@ -461,7 +541,7 @@ export interface paths {
         };
         /**
          * List elections that have a leader
-         * @description Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.
+         * @description Returns up to `limit` elections whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.
          */
         get: operations["listElections"];
         put?: never;
@@ -480,8 +560,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Follow an election
-         * @description Server-sent events, as they happen: `elected`, `proclaimed`, `resigned`, `lost`. The first event is `resync` with the state of the election, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. The stream does not end.
+         * Watch an election
+         * @description Streams the server-sent events `elected`, `proclaimed`, `resigned` and `lost` until you disconnect. A `resync` event with the election's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.
          */
         get: operations["listenToElection"];
         put?: never;
@@ -500,19 +580,19 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * See who holds permits and who waits
-         * @description Linearizable. The ETag is that of the settings, so that `If-None-Match` tells whether these have changed; one that nobody has set has none.
+         * Get a semaphore's holders and waiters
+         * @description The read is linearizable. The `ETag` covers only the settings, so `If-None-Match` returns 304 even if the holders have changed. A semaphore that was created implicitly by acquire has no `ETag`.
          */
         get: operations["getSemaphore"];
         /**
-         * Set how many permits there are
-         * @description Or, with `members`, which: then it is a pool. Takes effect at once. Who holds permits keeps them; if there are fewer now, none is granted until enough came back, and who waits for more than there are is told `limit-mismatch`. A member taken out of a pool is not granted again. Stays until it is removed.
+         * Create or configure a semaphore
+         * @description Sets the number of permits (`limit`), or makes the semaphore a pool of named resources (`members`). The change takes effect immediately, and current holders keep their permits. After a reduction, no permits are granted until enough have been released, and waiters that need more than the new limit fail with `limit-mismatch`. A member that is removed from a pool is not granted again. The semaphore exists until you delete it.
          */
         put: operations["setSemaphore"];
         post?: never;
         /**
-         * Remove a semaphore
-         * @description Refused as `in-use` while somebody holds permits or waits. With `force=true` all leases on its permits end instead, who waits is told that there is no such semaphore any more, and who did it is logged. One that nobody has set is gone by itself when nobody uses it.
+         * Delete a semaphore
+         * @description Fails with `in-use` if the semaphore has holders or waiters. With `force=true`, all leases are revoked instead, waiters get 404, and the caller is logged. A semaphore that was created implicitly by acquire is deleted automatically once it is unused.
          */
         delete: operations["removeSemaphore"];
         options?: never;
@@ -531,7 +611,7 @@ export interface paths {
         put?: never;
         /**
          * Acquire permits
-         * @description Grants a lease on `permits` of them, all or none, at once if they are free, or in arrival order within `waitMs`: a large request is not overtaken by small ones. Of a pool the answer says which `members` are yours. The lease is yours until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew it before. With `limit` the semaphore need not have been set before. Disconnecting ends the wait.
+         * @description Grants a lease on all of the requested `permits`, or on none. If too few are available, the request waits for up to `waitMs`; disconnecting cancels the wait. Waiters are served by `priority`, then in arrival order, so small requests do not overtake a large one. For a pool, the response names your `members`. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request, so renew it before then. Send `limit` to create the semaphore if it does not exist.
          */
         post: operations["acquirePermits"];
         delete?: never;
@@ -550,8 +630,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Renew a lease on permits
-         * @description The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. Any instance can do it.
+         * Renew permits
+         * @description Restarts the lease's TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease. Fails with `lease-lost` if the lease has already ended.
          */
         post: operations["renewPermits"];
         delete?: never;
@@ -570,8 +650,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Give permits back
-         * @description Ends the lease; those who wait get the permits at once.
+         * Release permits
+         * @description Ends the lease. Waiters get the permits immediately.
          */
         post: operations["releasePermits"];
         delete?: never;
@@ -589,7 +669,7 @@ export interface paths {
         };
         /**
          * List semaphores
-         * @description Those that somebody has set, and those in use. Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.
+         * @description Lists the semaphores that were created with `PUT` or are in use. Returns up to `limit` semaphores whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.
          */
         get: operations["listSemaphores"];
         put?: never;
@@ -608,8 +688,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Follow a semaphore
-         * @description Server-sent events, as they happen: `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired`, `broken`. The first event is `resync` with the state of the semaphore, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. New settings and callers who give up waiting are no events. The stream does not end.
+         * Watch a semaphore
+         * @description Streams the server-sent events `queued`, `acquired`, `renewed`, `expiring-soon`, `released`, `expired` and `revoked` until you disconnect. A `resync` event with the semaphore's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`. There are no events for changed settings or for waiters that give up.
          */
         get: operations["listenToSemaphore"];
         put?: never;
@@ -631,7 +711,7 @@ export interface paths {
         put?: never;
         /**
          * Join a group
-         * @description You are a member until `ttlMs` after you sent this request, plus `waitedMs` of the answer; renew the lease before. A process that restarts joins again under the same name, and takes the place of its former self: that one's lease ends at once, and nobody sees it leave. A name that another principal has is `name-taken`, unless you have `admin` on the group.
+         * @description Grants a membership lease, which is valid for `waitedMs` + `ttlMs`, counted from when you sent the request; renew it before then. A restarted process should join under the same name. Its old lease then ends immediately, and watchers do not see the member leave. If the name belongs to another principal, the request fails with `name-taken`, unless you have the `admin` permission on the group.
          */
         post: operations["joinGroup"];
         delete?: never;
@@ -650,8 +730,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Stay in a group
-         * @description The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request. With `data` everybody sees that from now on. Any instance can do it.
+         * Renew a membership
+         * @description Restarts the lease's TTL, counted from when you sent this request. Send `ttlMs` to change the TTL, and `data` to replace the member's published data. Any instance can renew any lease.
          */
         post: operations["renewMember"];
         delete?: never;
@@ -671,7 +751,7 @@ export interface paths {
         put?: never;
         /**
          * Leave a group
-         * @description What the member worked on goes to the others.
+         * @description Ends the member's lease. Its partitions are reassigned to the other members.
          */
         post: operations["leaveGroup"];
         delete?: never;
@@ -690,8 +770,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Get your share of the work
-         * @description All members that call this share the partitions by their weights. Each partition is one member's at a time, like an exclusive lock. Work on those in `assigned` as long as your lease lasts, and show their tokens to whatever you write to. Stop working on those in `revoked`, and then send them back as `released` of your next call: only then somebody else gets them. Call again within `syncAfterMs`, one call at a time; with `after` and `waitMs` the answer is held back until the assignment has changed. This does not renew the lease.
+         * Get a member's partition assignment
+         * @description The partitions are divided among the members that call this endpoint, in proportion to their weights. A partition has at most one owner at a time. Work on the `assigned` partitions while your lease is valid, and send their fencing tokens with your writes. Stop working on the `revoked` partitions and list them in `released` in your next request; only then are they reassigned. Call again within `syncAfterMs`, with one request in flight at a time. With `after` and `waitMs`, the request waits for the assignment to change. It does not renew the lease.
          */
         post: operations["getAssignment"];
         delete?: never;
@@ -708,15 +788,15 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * See who is in a group
-         * @description Linearizable. With `waitMs` it is answered once there are as many `members` as asked for, and once something has changed since the generation `after`. The generation never falls; of a group in which nobody has been for a while it may rise although nothing has changed. When the time is over it is answered with what is so, but if there are too few members with a problem.
+         * Get a group's members, or wait for a change
+         * @description The read is linearizable. With `waitMs`, the request waits until the group has at least `members` members and has changed since the generation `after`. On timeout it returns the current state, or fails with `too-few-members` if `members` was not reached. The generation never decreases, but for a group that has been empty for a while it can increase without a change.
          */
         get: operations["getGroup"];
         put?: never;
         post?: never;
         /**
          * Remove a member
-         * @description Ends the member's lease at once, whoever it is; it learns that as `lease-lost`, and its work goes to the others. It can join again.
+         * @description Revokes a member's lease and reassigns its partitions. The member gets `lease-lost` on its next request, and can join again.
          */
         delete: operations["removeMember"];
         options?: never;
@@ -733,7 +813,7 @@ export interface paths {
         };
         /**
          * List groups that have members
-         * @description Sorted by name, up to `limit` of those that begin with `prefix`, each with its first 100 members. `next` is what to give as `after` for the next page, null on the last one.
+         * @description Returns up to `limit` groups whose names start with `prefix`, sorted by name, each with its first 100 members. To get the next page, pass `next` as `after`.
          */
         get: operations["listGroups"];
         put?: never;
@@ -752,8 +832,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Follow a group
-         * @description Server-sent events, as they happen: `joined`, `updated`, `left`, `expired`. A member that restarts is `updated`. The first event is `resync` with the state of the group, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. The stream does not end.
+         * Watch a group
+         * @description Streams the server-sent events `joined`, `updated`, `left` and `expired` until you disconnect. A member that rejoins after a restart is reported as `updated`. A `resync` event with the group's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.
          */
         get: operations["listenToGroup"];
         put?: never;
@@ -773,31 +853,11 @@ export interface paths {
         };
         /**
          * List counters
-         * @description Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one. Reflects every change acknowledged before; a page of counters is read in one request.
+         * @description Returns up to `limit` counters whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. The page reflects every change that was acknowledged before the request.
          */
         get: operations["listCounters"];
         put?: never;
         post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/counters/{name}/increment": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Add to a counter
-         * @description Creates the counter if it does not exist. `by: n` reserves the block `previous + 1` to `value` for the caller. A result out of `min` and `max`, or of 64 bits, is refused and changes nothing.
-         */
-        post: operations["incrementCounter"];
         delete?: never;
         options?: never;
         head?: never;
@@ -812,19 +872,19 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Read a counter, or wait for a value
-         * @description Linearizable. The ETag is strong and changes with every change of the counter. With `atLeast` or `atMost` it is answered once the counter is so; a value that it had for a moment only may be missed. With decrements that is a count-down latch. With `If-None-Match` it is 304 if the counter has not changed, and with `waitMs`, too, only when the time is over.
+         * Get a counter, or wait for a value
+         * @description The read is linearizable, and the `ETag` changes with every write. With `atLeast` or `atMost`, the request waits up to `waitMs` for the value to be in that range and otherwise fails with `counter-out-of-range`; a value that the counter had only briefly may be missed. Combined with decrements, this makes a countdown latch. With `If-None-Match`, the request waits up to `waitMs` for a change and otherwise returns 304.
          */
         get: operations["getCounter"];
         /**
          * Set a counter
-         * @description Creates the counter if it does not exist. With `If-Match` only if it exists and has one of the entity tags, or any (`*`); with `If-None-Match: *` only if it does not exist.
+         * @description Sets the value, and creates the counter if it does not exist. For compare-and-set, send the counter's `ETag` in `If-Match`. `If-Match: *` requires that the counter exists, and `If-None-Match: *` that it does not.
          */
         put: operations["setCounter"];
         post?: never;
         /**
-         * Remove a counter
-         * @description With `If-Match` only if it has one of the entity tags. The next increment creates it again; its version goes on rising.
+         * Delete a counter
+         * @description Send `If-Match` to delete the counter only if it has not changed. The next increment creates the counter again, with a higher version than before.
          */
         delete: operations["removeCounter"];
         options?: never;
@@ -842,8 +902,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Wait for the other participants
-         * @description Answered for all at once when the last of `parties` participants comes; the next generation begins by itself. A generation lets all of its participants through or none. A participant that comes twice in one generation counts once, and is there as long as one of its requests waits. Disconnecting withdraws it. While another principal is there under your name, you are told `name-taken`. Whoever may have lost the answer repeats the request with the same `Idempotency-Key`; without it they wait for the next generation.
+         * Arrive at a barrier and wait
+         * @description Waits until `parties` participants have arrived, and then returns to all of them together. The barrier then resets for its next generation. A generation releases all of its participants or none. A participant that arrives twice is counted once and stays while any of its requests is waiting; disconnecting withdraws it. If another principal is waiting under the same name, the request fails with `name-taken`. If a response is lost, retry with the same `Idempotency-Key`; without the key, the retry waits for the next generation.
          */
         post: operations["arrive"];
         delete?: never;
@@ -860,15 +920,15 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * See who is at a barrier
-         * @description Linearizable. A barrier where nobody is is answered as well: barriers need no creation.
+         * Get a barrier's participants
+         * @description The read is linearizable. Barriers do not need to be created, so an unknown name returns an empty list rather than 404.
          */
         get: operations["getBarrier"];
         put?: never;
         post?: never;
         /**
-         * Send all away who wait at a barrier
-         * @description They are told `barrier-incomplete`, and the next generation begins. Also answered with 204 if nobody waited.
+         * Break a barrier
+         * @description All waiting participants fail with `barrier-incomplete`, and the barrier resets for its next generation. Returns 204 even if no participant was waiting.
          */
         delete: operations["breakBarrier"];
         options?: never;
@@ -884,8 +944,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List barriers at which somebody waits
-         * @description Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.
+         * List barriers that have participants
+         * @description Returns up to `limit` barriers whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.
          */
         get: operations["listBarriers"];
         put?: never;
@@ -906,8 +966,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Let all go on who wait at a barrier
-         * @description They go on as if the others had come: `parties` of their answer is how many they are. The next generation begins. Also answered with 204 if nobody waited.
+         * Force a barrier open
+         * @description Releases the waiting participants as if all had arrived; `parties` in their response is the number actually released. The barrier then resets for its next generation. Returns 204 even if no participant was waiting.
          */
         post: operations["openBarrier"];
         delete?: never;
@@ -924,8 +984,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Follow a barrier
-         * @description Server-sent events, as they happen: `arrived`, `left`, `opened`, `broken`. The first event is `resync` with the state of the barrier, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. The stream does not end.
+         * Watch a barrier
+         * @description Streams the server-sent events `arrived`, `left`, `opened` and `broken` until you disconnect. A `resync` event with the barrier's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.
          */
         get: operations["listenToBarrier"];
         put?: never;
@@ -944,19 +1004,19 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Get a configuration key, or wait for a change of it
-         * @description Linearizable; the body as it was put. With `If-None-Match` it is 304 if nothing has changed, and with `waitMs`, too, only when the time is over: a long poll that misses no change. A removal is one, and answers 404 at once. A key that you have never seen and that does not exist is waited for. An earlier version has an entity tag of its own, on which the key cannot be changed.
+         * Get a configuration key, or wait for a change
+         * @description Returns the value exactly as it was stored. The read is linearizable. With `If-None-Match`, the request waits up to `waitMs` for a change and otherwise returns 304, so you can long-poll without missing an update. If the key is deleted, such a request returns 404 immediately. Without `If-None-Match`, `waitMs` waits for a missing key to be created. A response for a specific `version` has its own `ETag`, which cannot be used for conditional writes.
          */
         get: operations["getConfig"];
         /**
          * Set a configuration key
-         * @description The body is kept as it is, up to 32 MiB: `curl -T app.json`. With `If-Match` only if the key has one of the entity tags, or any (`*`); with `If-None-Match: *` only if it does not exist. Answered with 201 if it did not. Without a content type a body counts as `application/json` if it is, and else as `application/octet-stream`. With `leaseId` the key goes with that lease; each change says anew whether it does.
+         * @description Stores the request body verbatim, up to 32 MiB; for example, `curl -T app.json`. Returns 201 if the key was created. For compare-and-set, send the key's `ETag` in `If-Match`. `If-Match: *` requires that the key exists, and `If-None-Match: *` that it does not. Without a `Content-Type`, the value is stored as `application/json` if it is valid JSON, and otherwise as `application/octet-stream`. With `leaseId`, the key is deleted when that lease ends; a later write without `leaseId` removes this binding.
          */
         put: operations["putConfig"];
         post?: never;
         /**
-         * Remove a configuration key
-         * @description With its history. With `If-Match` only if it has one of the entity tags.
+         * Delete a configuration key
+         * @description Deletes the key and its history. Send `If-Match` to delete the key only if it has not changed.
          */
         delete: operations["removeConfig"];
         options?: never;
@@ -973,7 +1033,7 @@ export interface paths {
         };
         /**
          * List the versions of a configuration key
-         * @description The last 20 at least, newest first. `GET` with `?version=` has their bodies.
+         * @description Returns at least the last 20 versions, newest first, without their values. To read a value, get the key with `?version=`.
          */
         get: operations["getConfigHistory"];
         put?: never;
@@ -994,8 +1054,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Make an earlier version the newest one
-         * @description Its body is put again, as a version of its own. With `If-Match` only if the key has one of the entity tags.
+         * Roll back a configuration key
+         * @description Writes the value of an earlier version as a new version. Send `If-Match` to roll back only if the key has not changed.
          */
         post: operations["rollBackConfig"];
         delete?: never;
@@ -1012,8 +1072,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List configuration keys, or follow them
-         * @description Sorted by name, up to `limit` of those that begin with `prefix`, all as they were at one moment; with `values=true` each with its body, if that has up to 512 KiB, and the page ends early at 4 MiB. `next` is what to give as `after` for the next page, null on the last one. With `Accept: text/event-stream` the answer is a stream of server-sent events: `set`, `removed`, and `resync` with all keys, which comes first and wherever some may be missing. These have no bodies.
+         * List or watch configuration keys
+         * @description Returns a consistent snapshot of up to `limit` keys whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`. With `values=true`, values of up to 512 KiB are included, and a page ends early at 4 MiB. With `Accept: text/event-stream`, the response is instead a stream of the server-sent events `set` and `removed`. A `resync` event with all keys is sent first, and again whenever events may have been missed. Events do not include values.
          */
         get: operations["listConfig"];
         put?: never;
@@ -1034,17 +1094,17 @@ export interface paths {
         get?: never;
         /**
          * Publish a value
-         * @description Everybody who waits gets it, and the loader's lease is over. A loader whose lease has ended is refused, and nothing changes.
+         * @description Stores the value, returns it to all waiters and releases the loader's lease. If the lease has already ended, the request fails with `lease-lost` and nothing is stored.
          */
         put: operations["publishOnce"];
         /**
-         * Get a value, or the task to compute it
-         * @description Answers with the value if there is one that is still good. If not, exactly one caller becomes the loader, and all others get the value as soon as it publishes one. A loader whose lease ends, or who gives it back, is followed by the next who waits.
+         * Get a value, or a lease to compute it
+         * @description Returns the cached value if it has not expired. Otherwise exactly one client becomes the loader, and the others wait up to `waitMs` for it to publish the value. If the loader's lease expires or is released, the next waiter becomes the loader.
          */
         post: operations["getOnce"];
         /**
-         * Make a value stale
-         * @description Who asks next computes it anew. A loader under way has lost its lease: it may have read what is old now.
+         * Invalidate a value
+         * @description Deletes the cached value, so that the next client computes it again. A current loader loses its lease, because it may have read outdated data.
          */
         delete: operations["removeOnce"];
         options?: never;
@@ -1063,7 +1123,7 @@ export interface paths {
         put?: never;
         /**
          * Renew the loader's lease
-         * @description The lease now lasts its TTL, or `ttlMs` from now on, counted from the sending of this request.
+         * @description Restarts the lease's TTL, counted from when you sent this request. Send `ttlMs` to change the TTL. Any instance can renew any lease. Fails with `lease-lost` if the lease has already ended.
          */
         post: operations["renewOnce"];
         delete?: never;
@@ -1082,8 +1142,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Give up computing a value
-         * @description The next who waits becomes the loader.
+         * Release the loader's lease
+         * @description Gives up without publishing a value. The next waiter becomes the loader.
          */
         post: operations["releaseOnce"];
         delete?: never;
@@ -1102,8 +1162,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Take from a rate limit
-         * @description No window of `windowMs` has more than `limit`, wherever it begins, over all instances. With `period` the windows are the days or months of `timeZone`. With `burst` the limit refills steadily, `limit` each `windowMs`, up to `burst`: any window then has at most `limit` + `burst`. The figures of each request count, so a raised limit helps at once; what was taken stays when they change. Nothing has to be set up. `cost: 0` only looks. Disconnecting while waiting gives back what was taken, unless the request has a key, or others wait behind it.
+         * Take tokens from a rate limit
+         * @description Takes `cost` tokens, or fails with 429 `rate-limited`. By default the limit is a sliding window: at most `limit` tokens are granted in any interval of `windowMs`, across all instances. With `period`, the windows are the calendar days or months of `timeZone`. With `burst`, the limit is a token bucket that refills by `limit` per `windowMs`, so a window grants at most `limit` + `burst`. A limit needs no setup: each request carries its parameters, and changing them does not reset the tokens already taken. If a client disconnects while waiting, its tokens are returned, unless the request has an idempotency key or other clients are waiting behind it.
          */
         post: operations["takeRateLimit"];
         delete?: never;
@@ -1122,8 +1182,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Take from several rate limits
-         * @description From all of them, or from none. The problem of a refusal names the first one that has not enough.
+         * Take tokens from several rate limits
+         * @description Takes from all limits or from none. A 429 names the first limit that has too few tokens.
          */
         post: operations["takeRateLimits"];
         delete?: never;
@@ -1142,8 +1202,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Give back to a rate limit
-         * @description What was taken and not used can be taken again, at once, by those who wait first. More than what was taken does no harm.
+         * Return tokens to a rate limit
+         * @description Makes tokens that you took but did not use available again, to waiters first. Returning more tokens than currently count against the limit has no further effect.
          */
         post: operations["giveBackRateLimit"];
         delete?: never;
@@ -1160,15 +1220,15 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Read a rate limit
-         * @description Linearizable; under the figures of the last request. A limit that is full is forgotten after a while, and is 404 then.
+         * Get a rate limit
+         * @description Returns the limit's state under the parameters of the last successful take. The read is linearizable. An idle limit is eventually deleted and then returns 404.
          */
         get: operations["getRateLimit"];
         put?: never;
         post?: never;
         /**
-         * Forget what was taken from a rate limit
-         * @description It is full then. Those who wait have their turns sooner, in the same order, and get it first. Also answered with 204 if it was full before.
+         * Reset a rate limit
+         * @description Forgets all granted tokens. Waiters are served earlier, in the same order. Returns 204 even if nothing was taken.
          */
         delete: operations["resetRateLimit"];
         options?: never;
@@ -1185,7 +1245,7 @@ export interface paths {
         };
         /**
          * List rate limits
-         * @description Those from which something was taken lately, sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.
+         * @description Returns one page of the rate limits whose names start with `prefix`, sorted by name. A rate limit exists from its first take until shortly after all of its tokens are available again. For the next page, send the response's `next` as the `after` parameter.
          */
         get: operations["listRateLimits"];
         put?: never;
@@ -1206,8 +1266,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Pass a fence
-         * @description Refused if a higher token has ever passed. Do it right before each write to the resource: this keeps out who comes late, not who pauses in between. Not for semaphores, whose holders' tokens differ. A fence is made by the first one who passes, and remembers until it is removed.
+         * Check a token against a fence
+         * @description Records the fencing token, or fails with `stale-token` if a higher token has already passed. Call it immediately before each write to the protected resource. It stops a holder that has been superseded, but not one that stalls between this check and its write. Do not use it with semaphores, whose concurrent holders have different tokens. The first request creates the fence, which exists until you delete it.
          */
         post: operations["passFence"];
         delete?: never;
@@ -1224,15 +1284,15 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Read a fence
-         * @description Linearizable.
+         * Get a fence
+         * @description Returns the highest token that has passed the fence. The read is linearizable.
          */
         get: operations["getFence"];
         put?: never;
         post?: never;
         /**
-         * Remove a fence
-         * @description It forgets the highest token: any token may pass again. For resources that are gone.
+         * Delete a fence
+         * @description Discards the highest token, so that any token can pass again. Use it when the protected resource no longer exists.
          */
         delete: operations["removeFence"];
         options?: never;
@@ -1249,7 +1309,7 @@ export interface paths {
         };
         /**
          * List fences
-         * @description Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.
+         * @description Returns up to `limit` fences whose names start with `prefix`, sorted by name. To get the next page, pass `next` as `after`.
          */
         get: operations["listFences"];
         put?: never;
@@ -1269,7 +1329,7 @@ export interface paths {
         };
         /**
          * List queues
-         * @description Sorted by name, up to `limit` of those that begin with `prefix`, each as it is read by itself. `next` is what to give as `after` for the next page, null on the last one. Reflects every change acknowledged before; a queue that comes or goes meanwhile may be missing.
+         * @description Returns up to `limit` queues whose names start with `prefix`, sorted by name, with their message counts and settings. To get the next page, pass `next` as `after`. The page reflects every change that was acknowledged before the request. A queue that is created or deleted during the request may be missing.
          */
         get: operations["listQueues"];
         put?: never;
@@ -1288,81 +1348,21 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Read the state of a queue
-         * @description Counts what is there, dead letters included. Reflects every change acknowledged before. The ETag is that of the settings, so that `If-None-Match` tells whether these have changed.
+         * Get a queue's message counts and settings
+         * @description The response reflects every change that was acknowledged before the request. The `ETag` covers only the settings, so `If-None-Match` returns 304 even if the message counts have changed.
          */
         get: operations["getQueue"];
         /**
-         * Set the settings of a queue
-         * @description Creates the queue if it does not exist. What is left out gets its default. Holds for messages that are there already, too. With `If-Match` only if the present settings have one of the entity tags, or there is a queue (`*`); with `If-None-Match: *` only if there is none.
+         * Create or configure a queue
+         * @description Replaces the queue's settings, and creates the queue if it does not exist. Omitted fields are reset to their defaults. The settings also apply to messages that are already in the queue. Send the queue's `ETag` in `If-Match` to make the update conditional. `If-Match: *` requires that the queue exists, and `If-None-Match: *` that it does not.
          */
         put: operations["setQueue"];
         post?: never;
         /**
-         * Remove a queue
-         * @description With all its messages, dead letters and settings. Leases on its messages end at once. The next message creates the queue again. With `If-Match` only if the settings have one of the entity tags.
+         * Delete a queue
+         * @description Deletes the queue with all its messages, dead letters and settings. Leases on its messages end immediately. The next enqueue creates the queue again. Send `If-Match` to delete the queue only if its settings have not changed.
          */
         delete: operations["removeQueue"];
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/queues/{name}/enqueue": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Put messages into a queue
-         * @description One message as `body` with what goes with it, or up to 100 as `messages`, all or none of them. A queue is created by its first message. One that has `maxLength` messages takes no more.
-         */
-        post: operations["enqueueMessages"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/queues/{name}/dequeue": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Lease messages
-         * @description Leases the messages that are first: those of higher priority, then in the order they came, waiting for a first one within `waitMs`. Acknowledge each when its work is done; one that is not acknowledged within `leaseMs` comes back at its old place. No message in time is an empty list, not an error; `paused` then tells whether the queue is paused. Fewer than `max` come if their bodies have more than 4 MiB.
-         */
-        post: operations["dequeueMessages"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/queues/{name}/ack": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Acknowledge messages
-         * @description Removes the messages for good. Leases that had ended are listed as lost; if there is but one and it had ended, that is a 410 with the same list.
-         */
-        post: operations["ackMessages"];
-        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -1378,8 +1378,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Give messages back
-         * @description The messages are ready again at their old places, at once or after `delayMs`; those that were delivered `maxDeliveries` times become dead letters. The `reason` stays with them. Lost leases are returned as by ack.
+         * Return messages to the queue (nack)
+         * @description Returns the messages to their original queue positions, to be delivered again after `delayMs` or the queue's backoff. Messages that have reached `maxDeliveries` become dead letters instead. `reason` is stored in their delivery history. Ended leases are reported in the same way as for ack.
          */
         post: operations["nackMessages"];
         delete?: never;
@@ -1398,8 +1398,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Extend leases
-         * @description The leases begin anew and last `leaseMs`, counted from the sending of the request. Lost leases are returned as by ack.
+         * Extend message leases
+         * @description Restarts each lease (the visibility timeout) for `leaseMs`, counted from when you sent this request. Ended leases are reported in the same way as for ack.
          */
         post: operations["extendMessages"];
         delete?: never;
@@ -1419,7 +1419,7 @@ export interface paths {
         put?: never;
         /**
          * Pause a queue
-         * @description From the answer on it hands out no messages, on no instance, until it is resumed. It takes messages, and what consumers have they can acknowledge.
+         * @description Once this request returns, no instance delivers messages from the queue until it is resumed. Producers can still enqueue, and consumers can still acknowledge the messages that they hold.
          */
         post: operations["pauseQueue"];
         delete?: never;
@@ -1439,7 +1439,7 @@ export interface paths {
         put?: never;
         /**
          * Resume a queue
-         * @description It hands out messages again. Consumers that wait get them at once.
+         * @description Resumes delivery from a paused queue. Waiting consumers receive messages immediately.
          */
         post: operations["resumeQueue"];
         delete?: never;
@@ -1456,8 +1456,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Follow a queue
-         * @description Server-sent events, as they happen: `dead-lettered`, with the id of the message that was delivered too often. The first event is `resync` with the state of the queue, and so is whichever comes where some may be missing. With the `Last-Event-ID` of an earlier stream it goes on behind that, if the instance still knows it. The stream does not end.
+         * Watch a queue
+         * @description Streams a `dead-lettered` server-sent event with the id of each message that becomes a dead letter, until you disconnect. A `resync` event with the queue's full state is sent first, and again whenever events may have been missed. Send `Last-Event-ID` to resume an earlier stream; if the instance no longer has that event, it sends `resync`.
          */
         get: operations["listenToQueue"];
         put?: never;
@@ -1476,8 +1476,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Look at messages
-         * @description Shows messages without leasing them, in the order in which they leave. `next` is what to give as `after` for the next page, null on the last one; a page ends early when its bodies have more than 4 MiB. Lease ids are never shown.
+         * List messages
+         * @description Returns the messages in one state, in delivery order, without leasing them (a peek). To get the next page, pass `next` as `after`. A page ends early once its bodies exceed 4 MiB. Lease ids are never included.
          */
         get: operations["listMessages"];
         put?: never;
@@ -1496,22 +1496,22 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Look at a message
-         * @description Whatever its state is, dead letters included. Tells who got it so far, and why they gave it back. Reflects every change acknowledged before.
+         * Get a message
+         * @description Returns a message in any state, including a dead letter, with its recent deliveries and their nack reasons. The response reflects every change that was acknowledged before the request.
          */
         get: operations["getMessage"];
         put?: never;
         post?: never;
         /**
-         * Remove a message
-         * @description Whatever its state is. While a consumer has it only with `force`: their `ack` then finds the lease lost.
+         * Delete a message
+         * @description Deletes a message in any state. Deleting a leased message requires `force=true`; the consumer's ack then reports the lease as lost.
          */
         delete: operations["removeMessage"];
         options?: never;
         head?: never;
         /**
-         * Deliver a message at another time
-         * @description With `delayMs` now or later, also a dead letter, whose deliveries are then counted anew. With `priority` sooner or later than others. Answers with the message as it is then; with 204 if somebody has processed it since.
+         * Change a message's delay or priority
+         * @description `delayMs` reschedules the message; on a dead letter it also requeues the message and resets its delivery count. `priority` moves the message to another priority. Returns the updated message, or 204 if a consumer has already processed it since the change. Fails with `message-leased` while a consumer holds the message.
          */
         patch: operations["changeMessage"];
         trace?: never;
@@ -1526,8 +1526,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Put dead letters back
-         * @description Those named, or up to `max` of them, are ready again, at their old places and as if they had never been delivered.
+         * Redrive dead letters
+         * @description Requeues up to `max` dead letters, or those in `messageIds`. They return to their original queue positions with their delivery counts reset.
          */
         post: operations["redriveMessages"];
         delete?: never;
@@ -1546,8 +1546,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Remove many messages
-         * @description All that are in the state when their turn comes. What consumers have stays, and so do the queue and its settings.
+         * Purge messages
+         * @description Deletes all messages in the given state. The purge is not atomic: each message's state is checked when the purge reaches it. Leased messages, the queue and its settings are kept.
          */
         post: operations["purgeMessages"];
         delete?: never;
@@ -1565,7 +1565,7 @@ export interface paths {
         };
         /**
          * List schedules
-         * @description Sorted by name, up to `limit` of those that begin with `prefix`. `next` is what to give as `after` for the next page, null on the last one.
+         * @description Returns up to `limit` schedules whose names start with `prefix`, sorted by name. Pass `next` as `after` for the next page.
          */
         get: operations["listSchedules"];
         put?: never;
@@ -1584,21 +1584,61 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Read a schedule
-         * @description Linearizable.
+         * Get a schedule
+         * @description Returns the settings, the state, the next run and any skipped runs. The read is linearizable.
          */
         get: operations["getSchedule"];
         /**
-         * Set a schedule
-         * @description Creates the schedule, or replaces it. If its times stay the same, `nextAt` does, too, so that a program can set it at each of its starts. Times are those of ZooKeeper's clock. The caller needs permission to use the queue.
+         * Create or replace a schedule
+         * @description Creates or replaces the schedule. If the timing is unchanged, `nextAt` is kept, and a paused schedule stays paused, so a client can safely set its schedule at every start. The caller needs the `use` permission on the queue (and on the previous queue when replacing), and becomes the schedule's principal. The service allows 1,000 schedules, and one principal may use only its quota share of them.
          */
         put: operations["setSchedule"];
         post?: never;
         /**
-         * Remove a schedule
-         * @description Messages that it has enqueued stay in their queue.
+         * Delete a schedule
+         * @description Messages that it has enqueued stay in their queue. The caller needs `use` on that queue.
          */
         delete: operations["removeSchedule"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/schedules/{name}/pause": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Pause a schedule
+         * @description The schedule enqueues nothing until it is resumed. The caller needs `use` on the schedule's queue.
+         */
+        post: operations["pauseSchedule"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/schedules/{name}/resume": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Resume a schedule
+         * @description Continues with the next future run; runs during the pause are dropped. The caller needs `use` on the schedule's queue.
+         */
+        post: operations["resumeSchedule"];
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -1614,30 +1654,10 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Change several things at once
-         * @description If all conditions of `if` hold, `then` is done, otherwise `else`: all of it in one ZooKeeper transaction. So a consumer acknowledges its message, counts it and stores its result at once, and only while it still holds its lock. Operations act in order, each on what those before it left. One that is refused undoes all: the answer is its own problem, with `index`. A transaction of nothing but reads shows one moment.
+         * Run a transaction
+         * @description Applies the operations in `then` if all conditions in `if` are met, and otherwise those in `else`, in one atomic ZooKeeper transaction. For example, a consumer can acknowledge a message, increment a counter and store a result together, and only while it holds a lock. Operations run in order, and each sees the effects of the preceding ones. If one fails, nothing is applied, and the response is that operation's error with its `index`. A read-only transaction returns a consistent snapshot.
          */
         post: operations["runTransaction"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/idempotency/forget": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Forget settled requests
-         * @description Each change under an `Idempotency-Key` is remembered for ten minutes at least, and that takes room. Programs that make hundreds of changes a second give the room back: they collect what `Idempotency-Record` says in the answers, and send a thousand of them at once. Only for requests that were sent once and answered: a repetition that is still on its way would be carried out again. Each caller can have its own requests forgotten only.
-         */
-        post: operations["forgetRequests"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1652,19 +1672,19 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Get a state of Terraform
-         * @description The state `shop` is the configuration key `terraform:shop`: `/v1/config/terraform:shop/history` lists its earlier versions.
+         * Get a Terraform state
+         * @description The state `shop` is stored as the configuration key `terraform:shop`, so `/v1/config/terraform:shop/history` lists its earlier versions.
          */
         get: operations["getTerraformState"];
         put?: never;
         /**
-         * Write a state of Terraform
-         * @description With `ID`, that of a lock, only as long as this lock is held. Without it only if nobody holds one. Terraform takes the lock with the methods `LOCK` and `UNLOCK` on the same path, of which this document cannot tell. The state `shop` has the lock `terraform:shop`: `/v1/locks/terraform:shop` shows who has it.
+         * Write a Terraform state
+         * @description With `ID`, the write succeeds only while the lock with that ID is held. Without `ID`, it succeeds only if the state is not locked. Terraform locks the state with the `LOCK` and `UNLOCK` methods on the same path, which OpenAPI cannot describe. The state `shop` uses the lock `terraform:shop`, which you can inspect at `/v1/locks/terraform:shop`.
          */
         post: operations["putTerraformState"];
         /**
-         * Remove a state of Terraform
-         * @description With its history, even if somebody has the lock. It is no error if there is none.
+         * Delete a Terraform state
+         * @description Deletes the state and its history, even if the state is locked. Succeeds even if the state does not exist.
          */
         delete: operations["removeTerraformState"];
         options?: never;
@@ -1682,8 +1702,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Lock a resource as with Dapr
-         * @description The path names the store. The lock `store:resource` is one like all others: `GET /v1/locks/store:resource` shows who has it. Dapr's locks can be neither waited for nor renewed; `POST /v1/locks/{name}/acquire` can do both.
+         * Acquire a lock (Dapr API)
+         * @description `name` is the Dapr lock store. The request acquires the ordinary lock `store:resourceId`, which you can inspect at `GET /v1/locks/store:resourceId`. Dapr's API supports neither waiting nor renewal; use `/v1/locks` if you need them.
          */
         post: operations["lockForDapr"];
         delete?: never;
@@ -1702,70 +1722,10 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Unlock a resource as with Dapr
-         * @description Ends only what was locked with Dapr's API, by a caller with the same key or name. Status 0: it is unlocked. 1: it was not locked. 2: another owner has it.
+         * Release a lock (Dapr API)
+         * @description Releases a lock that the same principal acquired through the Dapr API with the same `lockOwner`. `status` is 0 if the lock was released, 1 if it was not held, and 2 if another owner holds it.
          */
         post: operations["unlockForDapr"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/livez": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Whether the process lives
-         * @description Says nothing of ZooKeeper: restarting the process would not bring it back.
-         */
-        get: operations["getLive"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/readyz": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Whether the instance can serve
-         * @description Needs a live ZooKeeper session, and fails as soon as the instance begins to shut down.
-         */
-        get: operations["getReady"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/healthz": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Whether the instance can serve
-         * @description Needs a live ZooKeeper session, and fails as soon as the instance begins to shut down.
-         */
-        get: operations["getHealth"];
-        put?: never;
-        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -1780,8 +1740,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * See the state of the instance
-         * @description The version, the instance and its connection to ZooKeeper. Answers also while ZooKeeper is away.
+         * Get the instance's status
+         * @description Returns the version, the instance id and the state of the ZooKeeper connection. It also works while ZooKeeper is unavailable.
          */
         get: operations["getStatus"];
         put?: never;
@@ -1800,10 +1760,70 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Find what callers contend for most
-         * @description Names the locks, elections, semaphores and computed values for which callers of this instance waited longest in the last five minutes, or which were held longest, or of which most leases were granted. Ask every instance for the whole picture. A few hundred are remembered, however many there are.
+         * List the most contended resources
+         * @description Ranks locks, elections, semaphores and single-flight values by wait time, hold time or number of grants over the last five minutes. The statistics cover only this instance's clients, so query every instance for a complete picture. An instance tracks only the few hundred busiest resources.
          */
         get: operations["listHotResources"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/livez": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Liveness probe
+         * @description Succeeds while the process serves requests. It does not check ZooKeeper, because a restart would not bring ZooKeeper back.
+         */
+        get: operations["getLive"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/readyz": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Readiness probe
+         * @description Succeeds while the instance has a live ZooKeeper session. Fails as soon as the instance begins to shut down.
+         */
+        get: operations["getReady"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/healthz": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Readiness probe
+         * @description Succeeds while the instance has a live ZooKeeper session. Fails as soon as the instance begins to shut down.
+         */
+        get: operations["getHealth"];
         put?: never;
         post?: never;
         delete?: never;
@@ -1820,8 +1840,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * See who did what
-         * @description The newest changes, and requests that were refused because of who asked or how much they have. It is what this one instance remembers since its start, up to `LockService:AuditMemoryMegabytes`; the logs of all instances have everything, under the category `LockService.Audit`. A request about several kinds of resources, or very many names, has several items. Needs `admin` on the resource, or on `service` for all; names on which you have none are left out.
+         * Query the audit log
+         * @description Returns recent changes, and requests that were rejected by authentication, authorization or a quota. It covers only what this instance holds in memory since it started, up to `LockService:AuditMemoryMegabytes`; the full audit log is in the logs of all instances, in the category `LockService.Audit`. A request with several kinds of resources or many names has several items. Requires the `admin` permission on the resource, or on `service` if `kind` is omitted. Names that you may not administer are omitted.
          */
         get: operations["getAudit"];
         put?: never;
@@ -1836,515 +1856,523 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
-        /** @description As the request to acknowledge messages. */
+        /** @description Acknowledges messages. The transaction fails if any of the leases has ended. */
         AckOperation: {
-            /** @description The queue. */
+            /** @description The queue's name. */
             queue: string;
             leaseIds: string[];
         };
-        /** @description What an acknowledgement did. */
+        /** @description The result of acknowledging messages. */
         AckReply: {
             /**
              * Format: int32
-             * @description How many messages were removed for good.
+             * @description The number of messages that were acknowledged and deleted.
              */
             acked: number;
-            /** @description The leases that had ended before; their messages have come back, or were acknowledged by another. */
+            /** @description The ids of the leases that had already ended. Their messages may be, or may already have been, delivered again. */
             lost: string[];
         };
-        /** @description Which deliveries are done with. */
+        /** @description A request to acknowledge messages that were processed successfully. */
         AckRequest: {
-            /** @description The leases from the answer to dequeue. */
+            /** @description The lease ids returned by dequeue. */
             leaseIds: string[];
         };
-        /** @description What an acquisition of permits asks for. Every member may be left out. */
+        /** @description A request to acquire permits from a semaphore. All fields are optional. */
         AcquirePermitsRequest: {
             /**
              * Format: int64
-             * @description How many permits, all or none of them; of a pool, how many members. Default: 1.
+             * @description The number of permits to acquire, or of members if the semaphore is a pool. Either all are granted or none. Default: 1.
              */
             permits?: null | number;
             /**
              * Format: int64
-             * @description How many permits the semaphore has. If there is none of that name, this makes it, for as long as anybody uses it. Another limit than the one in force is refused as `limit-mismatch`.
+             * @description The semaphore's total number of permits. If the semaphore does not exist, it is created with this limit and exists while it has holders or waiters. If it exists with a different limit, the request fails with `limit-mismatch`.
              */
             limit?: null | number;
             /**
              * Format: int64
-             * @description How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer. Default: 30000.
+             * @description The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.
              */
             ttlMs?: null | number;
-            /** @description A lease of your own on permits of this semaphore: you get it back, renewed for `ttlMs` but never to less than it has. No further permits are taken, and the other members do not count then. */
+            /** @description The id of a lease that you already hold on this semaphore. The service returns the same lease, renewed for `ttlMs` but never shortened. No additional permits are acquired, and the other fields are ignored. */
             leaseId?: null | string;
             /**
              * Format: int64
-             * @description How long to wait in the queue if there are not enough free permits; 0 to be refused at once. Advised: 50 s or less behind proxies. Default: 0.
+             * @description How long to wait if too few permits are available, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy. Default: 0.
              */
             waitMs?: null | number;
             /**
              * Format: int64
-             * @description The highest is served first, and within each first come, first served. Whoever has waited longest is next after nine of a higher priority. Default: 0.
+             * @description Waiters with a higher priority are served first, and waiters with equal priority in arrival order. To prevent starvation, the longest-waiting client is next after it has been overtaken nine times. Default: 0.
              */
             priority?: null | number;
-            /** @description Who asks, for people to read; not an identity. The caller's address if left out. */
+            /** @description A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address. */
             owner?: null | string;
-            /** @description Texts that everybody may see who reads the semaphore; at most 4 KiB together, as JSON. */
+            /** @description String key-value pairs that are visible to every client that can read the semaphore. At most 4 KiB as JSON. */
             metadata?: null | {
                 [key: string]: string;
             };
         };
-        /** @description What an acquisition asks for. Every member may be left out. */
+        /** @description A request to acquire a lock. All fields are optional. */
         AcquireRequest: {
             /**
              * Format: int64
-             * @description How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer. Default: 30000.
+             * @description The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.
              */
             ttlMs?: null | number;
             /**
              * Format: int64
-             * @description How long the lease can be renewed to last, from its grant on: renewals give less and less, and are then refused as `lease-lost`. A longer `ttlMs` is shortened to it. For ever if left out.
+             * @description The maximum total time that the lock can be held, in milliseconds from the grant. The initial TTL and all renewals are capped at this deadline, and later renewals fail with `lease-lost`. If omitted, the lease can be renewed indefinitely.
              */
             maxHoldMs?: null | number;
-            /** @description A lease of your own on this very lock: you get it back, renewed for `ttlMs` but never to less than it has, with the same token. The lock is not taken twice, and one release ends it. `mode` must be the lease's; the other members do not count then. */
+            /** @description The id of a lease that you already hold on this lock. The service returns the same lease and fencing token, renewed for `ttlMs` but never shortened. There is no hold count: one release ends the lease. `mode` must match the lease, and the other fields are ignored. */
             leaseId?: null | string;
             /**
              * Format: int64
-             * @description How long to wait in the queue if the lock is not free; 0 to be refused at once. Advised: 50 s or less behind proxies. Default: 0.
+             * @description How long to wait if the lock is held, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy. Default: 0.
              */
             waitMs?: null | number;
             /**
              * Format: int64
-             * @description The highest is served first, and within each first come, first served. Whoever has waited longest is next after nine of a higher priority. Default: 0.
+             * @description Waiters with a higher priority are served first, and waiters with equal priority in arrival order. To prevent starvation, the longest-waiting client is next after it has been overtaken nine times. Default: 0.
              */
             priority?: null | number;
             /**
              * Format: int64
-             * @description For how long nobody gets the lock if the lease ends otherwise than by its release: when it expires or is force-released. What its holder has sent to resources that know nothing of fencing tokens has arrived by then. Default: 0.
+             * @description How long the lock stays unavailable after this lease expires or is force-released, in milliseconds. The delay lets the old holder's in-flight requests finish, which protects resources that cannot check fencing tokens. It does not apply after a normal release. Default: 0.
              */
             lockDelayMs?: null | number;
             /**
              * Format: int64
-             * @description For how long after its grant nobody else gets the lock, although you have released it: for work that is to be done once, by callers whose clocks differ. A release with `reopen` ends that. So does a lease that expires or is force-released, since the work may not have been done. Default: 0.
+             * @description The minimum time after the grant, in milliseconds, before the lock can be acquired again, even if you release it earlier. Use it to run a scheduled job only once on hosts whose clocks differ. It is cancelled by a release with `reopen`, and also if the lease expires or is force-released, because the job may not have finished. Default: 0.
              */
             minHoldMs?: null | number;
-            /** @description One exclusive holder, or any number of shared ones. Default: exclusive. */
+            /** @description `exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock). Default: exclusive. */
             mode?: null | components["schemas"]["LockMode"];
-            /** @description Who asks, for people to read; not an identity. The caller's address if left out. */
+            /** @description A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address. */
             owner?: null | string;
-            /** @description Texts that everybody may see who reads the lock; at most 4 KiB together, as JSON. */
+            /** @description String key-value pairs that are visible to every client that can read the lock. At most 4 KiB as JSON. */
             metadata?: null | {
                 [key: string]: string;
             };
         };
-        /** @description Who has come to a barrier, and for how many others it waits. */
+        /** @description A request to arrive at a barrier and wait for the other participants. */
         ArriveRequest: {
-            /** @description Who has come. A participant that comes twice in one generation counts once. */
+            /** @description The participant's name. A participant that arrives twice in one generation is counted once. */
             participant: string;
             /**
              * Format: int64
-             * @description How many participants make a generation, this one included; the same for all of them.
+             * @description The number of participants needed to open the barrier, including this one. All participants must send the same number.
              */
             parties: number;
             /**
              * Format: int64
-             * @description How long to wait for the others. Advised: 50 s or less behind proxies. Default: 60000.
+             * @description How long to wait for the other participants, in milliseconds. Use 50,000 or less behind a proxy. Default: 60000.
              */
             waitMs?: null | number;
-            /** @description What the others see of the participant: any JSON value of at most 4 KiB, and at most 128 KiB for all `parties` together. */
+            /** @description Data to pass to the other participants: any JSON value of at most 4 KiB, and at most 128 KiB divided by `parties`. */
             data?: unknown;
         };
-        /** @description A partition as a member has it. */
+        /** @description A partition that a member owns. */
         AssignedPartition: {
             /**
              * Format: int32
-             * @description Its number, from 0.
+             * @description The partition number, starting at 0.
              */
             partition: number;
             /**
              * Format: int64
-             * @description Higher than all tokens with which anybody had it before.
+             * @description The fencing token of this assignment. It is higher than the tokens of all earlier owners of the partition.
              */
             fencingToken: number;
         };
-        /** @description What a member is to work on. Each partition is one member's at a time, like an exclusive lock. */
+        /** @description The partitions assigned to a group member. A partition has at most one owner at a time, like an exclusive lock. */
         AssignmentReply: {
             /**
              * Format: int64
-             * @description Rises with every change of the assignment. Of two answers that overtake each other the one with the higher number counts.
+             * @description A number that increases with every change of the assignment. If responses arrive out of order, use the one with the higher generation.
              */
             generation: number;
             /**
              * Format: int32
-             * @description Into how many partitions the work is divided.
+             * @description The total number of partitions.
              */
             partitions: number;
-            /** @description What the member is to work on, for as long as its lease lasts. */
+            /** @description The partitions that the member should work on while its lease is valid. */
             assigned: components["schemas"]["AssignedPartition"][];
-            /** @description What it is to stop working on, and then to send back as `released`. Nobody else gets it before. */
+            /** @description The partitions that the member must stop working on and then send in `released`. They are not reassigned until it does so or loses its lease. */
             revoked: components["schemas"]["AssignedPartition"][];
             /**
              * Format: int64
-             * @description Within what time to ask again.
+             * @description The time within which the member should request its assignment again, in milliseconds.
              */
             syncAfterMs: number;
         };
-        /** @description A member asks what to work on, and sends back what it has given up. */
+        /** @description A member's request for its current partition assignment. The request also returns revoked partitions to the group. */
         AssignmentRequest: {
-            /** @description The secret from the answer to join. */
+            /** @description The lease id returned by join. */
             leaseId: string;
             /**
              * Format: int32
-             * @description Into how many partitions the work is divided: the same for all members. They are numbered from 0.
+             * @description The total number of partitions, which are numbered from 0. All members must send the same number.
              */
             partitions: number;
-            /** @description What the last answer had in `revoked`, as soon as the member has stopped working on it. */
+            /** @description The partitions from an earlier response's `revoked` list that the member has stopped working on. */
             released?: null | components["schemas"]["ReleasedPartition"][];
             /**
              * Format: int64
-             * @description With `waitMs`: hold the answer back until the assignment has another generation than this one.
+             * @description For long polling: wait up to `waitMs` until the assignment's generation differs from this one.
              */
             after?: null | number;
             /**
              * Format: int64
-             * @description How long to hold the answer back; 0 to be answered at once. Advised: 50 s or less behind proxies. Default: 0.
+             * @description How long to wait for a change, in milliseconds. With 0 the response is immediate. Use 50,000 or less behind a proxy. Default: 0.
              */
             waitMs?: null | number;
         };
-        /** @description A request that changed something, or was refused because of who asked or how much they have. */
+        /** @description The audit record of a request that changed state, or that was rejected by authentication, authorization or a quota. */
         AuditItem: {
             /**
              * Format: date-time
-             * @description When it was answered; for people to read.
+             * @description When the response was sent, by the instance's wall clock.
              */
             at: string;
-            /** @description Who asked; left out if callers need not say who they are. */
+            /** @description The client's authenticated identity. Omitted if the client was not authenticated. */
             principal?: string;
-            /** @description From where. */
+            /** @description The client's IP address. */
             address: string;
-            /** @description The method. */
+            /** @description The HTTP method. */
             method: string;
-            /** @description The route, without names. */
+            /** @description The route template, such as `/v1/locks/{name}/acquire`. */
             route: string;
-            /** @description The kind of resource that it was about; left out if it was about none. */
+            /** @description The kind of resource, such as `locks`. Omitted if the request did not refer to a resource. */
             kind?: string;
-            /** @description What it was about: the names where you may overrule others, with spaces between several. A request with many names has further items. */
-            resource?: string;
+            /** @description The names that the request referred to, limited to those you may administer. A request with many names has several items. */
+            resources?: string[];
             /**
              * Format: int32
-             * @description The status of the answer.
+             * @description The HTTP status of the response.
              */
             status: number;
-            /** @description The code of the problem that was answered; left out if there was none. */
+            /** @description The error code of the response. Omitted if the request succeeded. */
             code?: string;
-            /** @description Why, as the caller said; left out if nothing was said. */
+            /** @description The reason that the client gave for the request. Omitted if it gave none. */
             reason?: string;
+            /** @description The owner, candidate, member or participant that the request body named. Omitted if it named none. */
+            owner?: string;
         };
-        /** @description What an instance remembers of its audit. */
+        /** @description The recent audit records that this instance holds in memory. */
         AuditReply: {
-            /** @description Requests, newest first. */
+            /** @description The audit records, newest first. */
             items: components["schemas"]["AuditItem"][];
         };
-        /** @description The participant did not go on, and is not at the barrier any more. */
+        /** @description The barrier did not open, and the participant is no longer waiting at it. */
         BarrierIncompleteProblem: components["schemas"]["Problem"] & {
-            /** @description With barrier-incomplete: the names of those who were there, the caller's participant included. */
+            /** @description The names of the participants that had arrived, including the caller. */
             arrived?: string[];
             /**
              * Format: int64
-             * @description With barrier-incomplete: how many were wanted.
+             * @description The number of participants needed to open the barrier.
              */
             parties?: number;
             /** @constant */
             code: "barrier-incomplete";
         };
-        /** @description A page of barriers at which somebody waits. */
+        /** @description A page of barriers that have waiting participants. */
         BarrierListReply: {
-            /** @description The barriers in the order of their names. A page may have fewer than `limit` although more follow. */
+            /** @description The barriers, sorted by name. A page can have fewer than `limit` items even if more pages follow. */
             items: components["schemas"]["WaitingBarrierReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
-        /** @description Who is at a barrier. One that nobody ever came to looks like one where nobody is. */
+        /** @description The state of a barrier. A barrier that was never used is reported as having no participants. */
         BarrierReply: {
-            /** @description The barrier. */
+            /** @description The barrier's name. */
             name: string;
             /**
              * Format: int64
-             * @description The last generation that went on; null if none did lately.
+             * @description The number of the last generation that was released, or null if the barrier has not opened recently.
              */
             generation: null | number;
             /**
              * Format: int64
-             * @description How many the present participants wait for; null if none is there.
+             * @description The number of participants needed to open the barrier, or null if no participant is waiting.
              */
             parties: null | number;
-            /** @description Who is there, in the order of their arrival. */
+            /** @description The waiting participants, in arrival order. */
             participants: components["schemas"]["ParticipantReply"][];
         };
-        /** @description Who stands in an election, and how. */
+        /** @description A request to become the leader of an election. */
         CampaignRequest: {
-            /** @description Who stands. A candidate that campaigns twice stands twice. */
+            /** @description The candidate's name. Names are not deduplicated: two campaigns with the same name are two candidates. */
             candidate: string;
-            /** @description What everybody sees of the candidate while it leads, its address for instance: any JSON value of at most 4 KiB. */
+            /** @description A value to publish while this candidate is the leader, such as its address: any JSON value of at most 4 KiB. */
             value?: unknown;
             /**
              * Format: int64
-             * @description How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer. Default: 30000.
+             * @description The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.
              */
             ttlMs?: null | number;
-            /** @description The lease with which you lead already, if you have restarted for instance: you lead on at once, with the new `value` and the same term, for `ttlMs` but never for less than you have. The other members do not count then. If the lease has ended, you are told `lease-lost`: campaign anew without it. */
+            /** @description The id of a leadership lease that you already hold, for example from before a restart. You remain the leader with the same term and the new `value`, and the lease is renewed for `ttlMs` but never shortened. The other fields are ignored. If the lease has ended, the request fails with `lease-lost`; campaign again without `leaseId`. */
             leaseId?: null | string;
             /**
              * Format: int64
-             * @description How long to stand if there is a leader; 0 to be refused at once. Advised: 50 s or less behind proxies. Default: 0.
+             * @description How long to wait for leadership if another candidate is the leader, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy. Default: 0.
              */
             waitMs?: null | number;
             /**
              * Format: int64
-             * @description The highest leads first, and within each first come, first served. Whoever has stood longest is next after nine of a higher priority. Default: 0.
+             * @description Candidates with a higher priority are elected first, and candidates with equal priority in arrival order. To prevent starvation, the longest-waiting candidate is next after it has been overtaken nine times. Default: 0.
              */
             priority?: null | number;
         };
-        /** @description What is to be different about a message; at least one member. */
+        /** @description A request to change a message's delay or priority. At least one field is required. */
         ChangeMessageRequest: {
             /**
              * Format: int64
-             * @description How long the message stays hidden from now on; 0 to have it delivered now. A dead letter is delivered again.
+             * @description The new delay from now, in milliseconds. With 0 the message is ready immediately. Setting it on a dead letter requeues the message.
              */
             delayMs?: null | number;
             /**
              * Format: int64
-             * @description Its priority. With another one it comes behind those that have it, and gets another `messageId`.
+             * @description The new priority. If it differs from the current one, the message moves behind the other messages of that priority and gets a new `messageId`.
              */
             priority?: null | number;
         };
-        /** @description The versions of a configuration key that are kept. */
+        /** @description The retained versions of a configuration key. */
         ConfigHistoryReply: {
-            /** @description The last 20 at least, newest first. */
+            /** @description The versions, newest first. At least the last 20 are retained. */
             items: components["schemas"]["ConfigReply"][];
         };
-        /** @description A configuration key in a list, and in the events `set` and `resync`. Of `value`, `text` and `base64` it has one if values were asked for, and else none. */
+        /** @description A configuration key as it appears in lists and in the `set` and `resync` events. If values were requested, one of `value`, `text` and `base64` holds the value. */
         ConfigItem: {
-            /** @description The key. */
+            /** @description The key's name. */
             key: string;
             /**
              * Format: int64
-             * @description Counts from 1 for the key's life.
+             * @description The version number. It starts at 1 when the key is created and increases with every write.
              */
             version: number;
             /**
              * Format: int32
-             * @description The body's bytes.
+             * @description The size of the value in bytes.
              */
             size: number;
-            /** @description What the body is. */
+            /** @description The media type of the value. */
             contentType: string;
             /**
              * Format: date-time
-             * @description When the version was put; for people to read.
+             * @description When this version was written (wall-clock time, for display).
              */
             modifiedAt: string;
-            /** @description Who put it: the caller's name or address. */
+            /** @description The principal that wrote this version, or the client's IP address if it was not authenticated. */
             modifiedBy: string;
-            /** @description Why; left out if nothing was said. */
+            /** @description The comment that was sent with this version. Omitted if there was none. */
             comment?: string;
-            /** @description The key's entity tag, as `ETag` gives it: for `If-Match`. */
+            /** @description The key's `ETag`. Send it in `If-Match` to make a write conditional. */
             etag?: string;
-            /** @description The body, if it is JSON. */
+            /** @description The value, if it is JSON. */
             value?: unknown;
-            /** @description The body, if it is other text in UTF-8, or JSON that is nested too deeply to stand in an answer. */
+            /** @description The value, if it is UTF-8 text other than JSON, or JSON that is nested too deeply to embed in a response. */
             text?: string;
-            /** @description The body, if it is neither. */
+            /** @description The value in Base64, if it is neither JSON nor UTF-8 text. */
             base64?: string;
         };
-        /** @description A page of configuration keys, all as they were at one moment. */
+        /** @description A page of configuration keys, read as one consistent snapshot. */
         ConfigListReply: {
-            /** @description The keys in the order of their names. */
+            /** @description The keys, sorted by name. */
             items: components["schemas"]["ConfigItem"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
-        /** @description Tells that a configuration key is gone; the data of the event `removed`, too. */
+        /** @description Reports that a configuration key was deleted. It is also the data of the `removed` event. */
         ConfigRemovedReply: {
-            /** @description The key that is gone. */
+            /** @description The name of the deleted key. */
             key: string;
         };
-        /** @description A version of a configuration key. */
+        /** @description The metadata of one version of a configuration key. */
         ConfigReply: {
-            /** @description The key. */
+            /** @description The key's name. */
             key: string;
             /**
              * Format: int64
-             * @description Counts from 1 for the key's life.
+             * @description The version number. It starts at 1 when the key is created and increases with every write.
              */
             version: number;
             /**
              * Format: int32
-             * @description The body's bytes.
+             * @description The size of the value in bytes.
              */
             size: number;
-            /** @description What the body is. */
+            /** @description The media type of the value. */
             contentType: string;
             /**
              * Format: date-time
-             * @description When the version was put; for people to read.
+             * @description When this version was written (wall-clock time, for display).
              */
             modifiedAt: string;
-            /** @description Who put it: the caller's name or address. */
+            /** @description The principal that wrote this version, or the client's IP address if it was not authenticated. */
             modifiedBy: string;
-            /** @description Why; left out if nothing was said. */
+            /** @description The comment that was sent with this version. Omitted if there was none. */
             comment?: string;
         };
-        /** @description Another holder wants the lock alone. */
+        /** @description Another holder is upgrading the lock. */
         ConversionConflictProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "conversion-conflict";
         };
-        /** @description Which mode a lock that you hold is to have. */
+        /** @description A request to upgrade or downgrade a lock that you hold. */
         ConvertRequest: {
-            /** @description The secret from the answer to acquire. */
+            /** @description The lease id returned by acquire. */
             leaseId: string;
-            /** @description Shared, to let others in, or exclusive, to be the only holder. */
+            /** @description The new mode: `exclusive` to upgrade, or `shared` to downgrade. */
             mode: components["schemas"]["LockMode"];
             /**
              * Format: int64
-             * @description How long to wait for the other holders if you want the lock alone; 0 to be refused at once. Renew your lease meanwhile. Advised: 50 s or less behind proxies. Default: 0.
+             * @description How long an upgrade waits for the other holders to release, in milliseconds. With 0 the request fails immediately. Keep renewing your lease while you wait. Use 50,000 or less behind a proxy. Default: 0.
              */
             waitMs?: null | number;
         };
         /** @description A page of counters. */
         CounterListReply: {
-            /** @description The counters in the order of their names. */
+            /** @description The counters, sorted by name. */
             items: components["schemas"]["CounterReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
-        /** @description The counter would leave its range. */
+        /** @description The counter is, or would be, outside the requested range. */
         CounterOutOfRangeProblem: components["schemas"]["Problem"] & {
             /**
              * Format: int64
-             * @description With counter-out-of-range: the counter's present, unchanged value.
+             * @description The counter's current value, which the request did not change.
              */
             value?: number;
             /** @constant */
             code: "counter-out-of-range";
         };
-        /** @description A counter. */
+        /** @description The state of a counter. */
         CounterReply: {
-            /** @description Its name. */
+            /** @description The counter's name. */
             name: string;
             /**
              * Format: int64
-             * @description Its value.
+             * @description The current value, a signed 64-bit integer.
              */
             value: number;
             /**
              * Format: int64
-             * @description Rises with every change; also the ETag.
+             * @description A number that increases with every change. It is also the counter's `ETag`.
              */
             version: number;
             /**
              * Format: date-time
-             * @description When it was last changed; for people to read.
+             * @description When the counter was last changed (wall-clock time, for display).
              */
             modifiedAt: string;
         };
-        /** @description Whether a program of Dapr got a lock. */
+        /** @description The result of a Dapr lock request. */
         DaprLockReply: {
-            /** @description False if the resource is locked, be it by the same owner. */
+            /** @description True if the lock was acquired. False if it is already held, even by the same owner. */
             success: boolean;
         };
-        /** @description What a program of Dapr wants to lock. */
+        /** @description A lock request in the format of Dapr's distributed lock API. */
         DaprLockRequest: {
-            /** @description The resource. The store, a colon and this are the name of the lock, and must make one. */
+            /** @description The resource to lock. The lock is named `store:resourceId`, which must be a valid resource name. */
             resourceId: string;
-            /** @description Who locks it. Whoever knows this name can unlock: take a new one for each lock. */
+            /** @description The lock's owner. The same value is needed to unlock, so use a new unique value for each lock request. */
             lockOwner: string;
             /**
              * Format: int64
-             * @description After how many seconds the lock ends by itself.
+             * @description The number of seconds after which the lock expires.
              */
             expiryInSeconds: number;
         };
-        /** @description What became of an unlock. */
+        /** @description The result of a Dapr unlock request. */
         DaprUnlockReply: {
             /**
              * Format: int32
-             * @description 0: it is unlocked. 1: it was not locked. 2: another owner has it.
+             * @description 0: the lock was released. 1: the lock was not held. 2: another owner holds the lock.
              */
             status: number;
         };
-        /** @description What a program of Dapr wants to unlock. */
+        /** @description An unlock request in the format of Dapr's distributed lock API. */
         DaprUnlockRequest: {
-            /** @description The resource. */
+            /** @description The resource to unlock. */
             resourceId: string;
-            /** @description Who locked it. */
+            /** @description The `lockOwner` that was sent with the lock request. */
             lockOwner: string;
         };
         /**
-         * @description What a dead letter means for its group.
+         * @description What happens to a message group when one of its messages is dead-lettered: `continue` delivers the next message, and `stop` blocks the group until the dead letter is redriven or deleted.
          * @enum {string}
          */
         DeadLetterEffect: "continue" | "stop";
         /**
-         * @description For how long a deduplication key keeps other messages out.
+         * @description How long a deduplication key is remembered: `window` for `deduplicationWindowMs`, or `until-acked` for as long as its message is in the queue.
          * @enum {string}
          */
         DeduplicationScope: "window" | "until-acked";
-        /** @description A configuration key that is to go. */
+        /** @description Deletes a configuration key. */
         DeleteConfigOperation: {
-            /** @description The key. */
+            /** @description The key's name. */
             key: string;
         };
         /**
-         * @description How a delivery ended.
+         * @description The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`.
          * @enum {string}
          */
         DeliveryEnd: "leased" | "nacked" | "expired";
-        /** @description A delivery of a message. */
+        /** @description One delivery in a message's history. */
         DeliveryReply: {
             /**
              * Format: date-time
-             * @description When it began; for people to read.
+             * @description When the message was delivered (wall-clock time, for display).
              */
             at: string;
-            /** @description How it ended. */
+            /** @description The outcome of the delivery: `leased` (still in progress), `nacked` or `expired`. */
             ended: components["schemas"]["DeliveryEnd"];
-            /** @description Who got the message. */
+            /** @description The `owner` of the consumer that received the message. */
             owner?: string;
-            /** @description Why it was given back, if that was said. */
+            /** @description The reason that the consumer sent with its nack, if any. */
             reason?: string;
         };
-        /** @description Leased messages. */
+        /** @description The messages leased by a dequeue request. */
         DequeueReply: {
-            /** @description The messages in their order; empty if there was none in time. */
+            /** @description The messages, in delivery order. Empty if no message became available within `waitMs`. */
             messages: components["schemas"]["MessageReply"][];
-            /** @description Only if there was none: whether that is because the queue is paused. */
+            /** @description Whether the queue is paused. Present only if `messages` is empty. */
             paused?: boolean;
         };
-        /** @description How many messages to lease. Every member may be left out. */
+        /** @description A request to receive messages from a queue. All fields are optional. */
         DequeueRequest: {
             /**
              * Format: int64
-             * @description The most messages to get; fewer come if fewer are there. Default: 1.
+             * @description The maximum number of messages to return. The request does not wait for more once one message is available. Default: 1.
              */
             max?: null | number;
             /**
              * Format: int64
-             * @description How long to wait for a first message; 0 to be answered at once. Default: 0.
+             * @description How long to wait if no message is available (long polling), in milliseconds. With 0 the response is immediate. Default: 0.
              */
             waitMs?: null | number;
             /**
              * Format: int64
-             * @description How long the messages are hidden from others; those not acknowledged by then come back. Default: 30000.
+             * @description How long the messages are hidden from other consumers (the visibility timeout), in milliseconds. A message that is not acknowledged in this time is delivered again. Default: 30000.
              */
             leaseMs?: null | number;
-            /** @description Who asks, for people to read; not an identity. The caller's address if left out. Shown in the history of the messages. */
+            /** @description A label for the consumer, shown in each message's delivery history. It is not used for authentication. Defaults to the client's IP address. */
             owner?: null | string;
         };
         /** @description The instance is shutting down. */
@@ -2354,27 +2382,29 @@ export interface components {
         };
         /** @description A page of elections that have a leader. */
         ElectionListReply: {
-            /** @description The elections in the order of their names. */
+            /** @description The elections, sorted by name. */
             items: components["schemas"]["ElectionReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
-        /** @description Who leads and who stands. An election that nobody ever stood in looks like one without a leader. */
+        /** @description The leader and the waiting candidates of an election. An election that was never used is reported as having no leader. */
         ElectionReply: {
-            /** @description The election. */
+            /** @description The election's name. */
             name: string;
-            /** @description Who leads; null if nobody does. */
+            /** @description The current leader, or null if there is none. */
             leader: null | components["schemas"]["LeaderReply"];
-            /** @description The first 100 of those who stand, in the order in which they will lead. */
+            /** @description The first 100 waiting candidates, in the order in which they will be elected. */
             candidates: string[];
         };
-        /** @description As the request to put messages into a queue. */
+        /** @description Enqueues one or more messages. */
         EnqueueOperation: {
-            /** @description The queue. */
+            /** @description The queue's name. */
             queue: string;
-            /** @description A JSON value of any kind, null included, as its sender wrote it. */
+            /** @description Any JSON value, including null, kept exactly as the sender wrote it. */
             body?: unknown;
             /**
              * Format: int64
@@ -2392,122 +2422,119 @@ export interface components {
             groupId?: null | string;
             messages?: null | components["schemas"]["NewMessage"][];
         };
-        /** @description The ids of the messages that were put into the queue. */
+        /** @description The ids of the enqueued messages. */
         EnqueueReply: {
-            /** @description The message's id, if the request had one `body`. */
+            /** @description The message's id. Present if the request had a single `body`. */
             messageId?: string;
-            /** @description The messages' ids in the order of the request, if it had `messages`. */
+            /** @description The messages' ids, in request order. Present if the request had `messages`. */
             messageIds?: string[];
         };
-        /** @description One message (`body` and what goes with it), or up to 100 at once, all or nothing (`messages`), which excludes all other members. */
+        /** @description A request to enqueue one message (`body` and its options) or an atomic batch of up to 100 (`messages`, without any other field). */
         EnqueueRequest: {
-            /** @description Any JSON value, null included; at most 256 KiB. It comes out as it went in. */
+            /** @description The message body: any JSON value of at most 256 KiB, including null. It is delivered exactly as sent. */
             body?: unknown;
             /**
              * Format: int64
-             * @description 9 leaves first, 0 last. Default: 0.
+             * @description The priority, from 0 to 9. Messages with a higher priority are delivered first. Default: 0.
              */
             priority?: null | number;
             /**
              * Format: int64
-             * @description How long the message is hidden from everybody first. Default: 0.
+             * @description How long to delay the first delivery, in milliseconds. Default: 0.
              */
             delayMs?: null | number;
             /**
              * Format: int64
-             * @description After what time the message is removed, unless it is on lease then; never if left out.
+             * @description The time until the message is deleted, in milliseconds, whether it is ready, delayed or dead-lettered. A lease that is active at that time runs to its end but cannot be extended. If omitted, the message does not expire.
              */
             ttlMs?: null | number;
-            /** @description A message with the key of an earlier one is not put into the queue, within `deduplicationWindowMs` or as long as the earlier one is there; the answer has the earlier one's id. */
+            /** @description If an earlier message had the same key, this message is dropped and the response has the earlier message's id. The queue's `deduplicate` setting determines how long keys are remembered. */
             deduplicationKey?: null | string;
-            /** @description Messages of one group are delivered one after the other, in their order; those of different groups side by side. */
+            /** @description The message group. Messages in the same group are delivered one at a time, in order. Different groups are delivered in parallel. */
             groupId?: null | string;
-            /** @description Several messages instead of one, in the order in which they shall leave; at most 900 KiB together. None of the other members may be given with them. */
+            /** @description A batch of messages, enqueued in this order. The bodies may total at most 900 KiB. Cannot be combined with any other field. */
             messages?: null | components["schemas"]["NewMessage"][];
         };
-        /** @description What an extension did. */
+        /** @description The result of extending message leases. */
         ExtendReply: {
             /**
              * Format: int32
-             * @description How many leases begin anew.
+             * @description The number of leases that were extended.
              */
             extended: number;
-            /** @description The leases that had ended before. */
+            /** @description The ids of the leases that were not extended, because they had already ended or the message's `ttlMs` has expired. */
             lost: string[];
         };
-        /** @description Which leases are to last longer. */
+        /** @description A request to extend the leases (visibility timeouts) of messages. */
         ExtendRequest: {
-            /** @description The leases from the answer to dequeue. */
+            /** @description The lease ids returned by dequeue. */
             leaseIds: string[];
             /**
              * Format: int64
-             * @description How long the leases last from now on; as long as they were granted for if left out.
+             * @description The new lease duration in milliseconds, counted from when you send this request. If omitted, each lease keeps its duration.
              */
             leaseMs?: null | number;
         };
         /** @description A page of fences. */
         FenceListReply: {
-            /** @description The fences in the order of their names. */
+            /** @description The fences, sorted by name. */
             items: components["schemas"]["FenceReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
-        /** @description A fence. */
+        /** @description The state of a fence, which records the highest fencing token used with an external resource. */
         FenceReply: {
-            /** @description What it is for. */
+            /** @description The name of the resource that the fence protects. */
             resource: string;
             /**
              * Format: int64
-             * @description The highest token that ever passed. Lower ones do not pass any more.
+             * @description The highest fencing token that has passed the fence. Lower tokens are rejected.
              */
             highest: number;
         };
-        /** @description The service has another name. */
+        /** @description The host name is not allowed. */
         ForbiddenHostProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "forbidden-host";
         };
-        /** @description Pages of this site may not ask. */
+        /** @description The origin is not allowed. */
         ForbiddenOriginProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "forbidden-origin";
         };
-        /** @description The caller lacks a permission. */
+        /** @description The client lacks a required permission. */
         ForbiddenProblem: components["schemas"]["Problem"] & {
-            /** @description With forbidden: the permission, in the words of the service's file of principals. */
+            /** @description The missing permission in the syntax of the principals file, such as `use locks/report`. */
             missing?: string;
             /** @constant */
             code: "forbidden";
         };
-        /** @description Which requests under keys are settled, so that nothing need be remembered of them. */
-        ForgetRequest: {
-            /** @description What `Idempotency-Record` said in the answers: 1 to 1,000. */
-            records: string[];
-        };
-        /** @description Participants who go on together; each of them is told the same. */
+        /** @description One generation of a barrier: the participants that were released together. Each of them receives the same response. */
         GenerationReply: {
-            /** @description The barrier. */
+            /** @description The barrier's name. */
             name: string;
             /**
              * Format: int64
-             * @description Rises with every generation, not always by one.
+             * @description The generation number. It increases each time the barrier opens, not always by one.
              */
             generation: number;
             /**
              * Format: int64
-             * @description How many they are.
+             * @description The number of participants that were released.
              */
             parties: number;
-            /** @description Who, in the order of their arrival. */
+            /** @description The participants, in arrival order. */
             participants: components["schemas"]["ParticipantReply"][];
         };
-        /** @description What was taken from a rate limit and not used. */
+        /** @description Tokens that were taken from a rate limit but not used. */
         GiveBackRateLimitRequest: {
             /**
              * Format: int64
-             * @description How much of it. Default: 1.
+             * @description The number of tokens to give back. Default: 1.
              */
             cost?: null | number;
         };
@@ -2518,153 +2545,137 @@ export interface components {
         };
         /** @description A page of groups that have members. */
         GroupListReply: {
-            /** @description The groups in the order of their names, each with its first 100 members. */
+            /** @description The groups, sorted by name, each with its first 100 members. */
             items: components["schemas"]["GroupReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
         };
-        /** @description A member as everybody sees it. */
+        /** @description The publicly visible information about a group member. */
         GroupMemberReply: {
-            /** @description Its name. */
+            /** @description The member's name. */
             member: string;
-            /** @description What it wants others to see. */
+            /** @description The data that the member publishes. */
             data: unknown;
             /**
              * Format: int32
-             * @description How much of the group's work it gets, compared with others.
+             * @description The member's share of the partitions, relative to the weights of the other members.
              */
             weight: number;
             /**
              * Format: date-time
-             * @description Since when; for people to read.
+             * @description When the member joined (wall-clock time, for display).
              */
             joinedAt: string;
             /**
              * Format: int64
-             * @description About how much is left of its lease.
+             * @description The approximate time left on the member's lease, in milliseconds.
              */
             remainingMs: number;
         };
-        /** @description Who is there. A group that nobody ever joined looks like one that everybody has left. */
+        /** @description The members of a group. A group that was never used is reported as empty. */
         GroupReply: {
-            /** @description The group. */
+            /** @description The group's name. */
             name: string;
             /**
              * Format: int64
-             * @description Rises with every change of the members, not always by one, and never falls.
+             * @description A number that increases with every membership change, not always by one. It never decreases.
              */
             generation: number;
-            /** @description The members in the order of their names. */
+            /** @description The members, sorted by name. */
             members: components["schemas"]["GroupMemberReply"][];
-        };
-        /** @description A held lock in a list: as it is read by itself, but for those who wait, who are only counted. */
-        HeldLockReply: {
-            /** @description The lock. */
-            name: string;
-            /** @description True: locks that nobody holds are not listed. */
-            held: boolean;
-            /** @description How it is held. */
-            mode: components["schemas"]["LockMode"];
-            /** @description The holders; more than one only in shared mode. */
-            holders: components["schemas"]["HolderReply"][];
-            /**
-             * Format: int32
-             * @description The number of all waiters.
-             */
-            queueLength: number;
         };
         /** @description A holder of a lock. */
         HolderReply: {
-            /** @description Who holds it, as that caller named itself. */
+            /** @description The `owner` that the holder sent, or its IP address. */
             owner: string;
-            /** @description Exclusive or shared. */
+            /** @description The lock mode: `exclusive` or `shared`. */
             mode: components["schemas"]["LockMode"];
             /**
              * Format: int64
-             * @description Its token. Holders that share the lock have the same one if they were granted it in one transaction.
+             * @description The holder's fencing token. Shared holders that were granted the lock together have the same token.
              */
             fencingToken: number;
             /**
              * Format: date-time
-             * @description Since when; for people to read.
+             * @description When the lock was granted (wall-clock time, for display).
              */
             acquiredAt: string;
             /**
              * Format: int64
-             * @description About how much is left of its lease; null for a holder that took the lock past this service.
+             * @description The approximate time left on the holder's lease, in milliseconds. Null for a holder that took the lock directly in ZooKeeper, bypassing this service.
              */
             remainingMs: null | number;
-            /** @description What it wanted others to see. */
+            /** @description The metadata that the holder sent with its request. */
             metadata: {
                 [key: string]: string;
             };
-            /** @description The lock; only where holders of several locks are listed. */
+            /** @description The lock's name. Present only where the holders of several locks are listed together. */
             name?: string;
         };
-        /** @description The resources that callers of one instance wanted most. */
+        /** @description The most contended resources on one instance. */
         HotReply: {
-            /** @description By what they are compared: `waits`, `holds` or `churn`. */
+            /** @description The measure by which the items are ranked: `waits`, `holds` or `churn`. */
             by: string;
             /**
              * Format: int64
-             * @description How long what callers did counts.
+             * @description The length of the recent period that the statistics cover, in milliseconds.
              */
             windowMs: number;
-            /** @description Those that had most come first. */
+            /** @description The resources, highest first. */
             items: components["schemas"]["HotResourceReply"][];
         };
-        /** @description What callers did with one resource. */
+        /** @description The usage statistics of one resource. */
         HotResourceReply: {
-            /** @description As in its route: `locks`, `elections`, `semaphores` or `once`. */
+            /** @description The kind of resource: `locks`, `elections`, `semaphores` or `once`. */
             kind: string;
-            /** @description Its name. */
+            /** @description The resource's name. */
             name: string;
             /**
              * Format: int64
-             * @description Leases that were granted.
+             * @description The number of leases granted.
              */
             grants: number;
             /**
              * Format: int64
-             * @description Requests that were told that it is taken.
+             * @description The number of requests rejected because the resource was unavailable.
              */
-            refusals: number;
+            rejections: number;
             /**
              * Format: int64
-             * @description Requests that waited in the queue, whatever became of them.
+             * @description The number of requests that had to wait, whether or not they succeeded.
              */
             waits: number;
             /**
              * Format: int64
-             * @description How long they did, all together.
+             * @description The total time that requests waited, in milliseconds.
              */
             waitedMs: number;
             /**
              * Format: int64
-             * @description How long leases were held, all together; those that are held now count, too.
+             * @description The total time that leases were held, in milliseconds, including leases that are still held.
              */
             heldMs: number;
         };
-        /** @description The first request with this key is still being served. */
+        /** @description A request with this idempotency key is in progress. */
         IdempotencyInProgressProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "idempotency-in-progress";
         };
-        /** @description The key was used for another request. */
+        /** @description The idempotency key was used for a different request. */
         IdempotencyMismatchProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "idempotency-mismatch";
         };
-        /** @description Somebody uses it. */
+        /** @description The semaphore is in use. */
         InUseProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "in-use";
         };
-        /** @description As the request to add to a counter. */
+        /** @description Increments a counter. */
         IncrementOperation: {
-            /** @description The counter. */
+            /** @description The counter's name. */
             counter: string;
             /**
              * Format: int64
@@ -2681,45 +2692,45 @@ export interface components {
              */
             initial?: null | number;
         };
-        /** @description What an increment did. */
+        /** @description The result of an increment. */
         IncrementReply: {
-            /** @description The counter. */
+            /** @description The counter's name. */
             name: string;
             /**
              * Format: int64
-             * @description The value after it.
+             * @description The value after the increment.
              */
             value: number;
             /**
              * Format: int64
-             * @description The value before it.
+             * @description The value before the increment.
              */
             previous: number;
         };
-        /** @description What to add to a counter. Every member may be left out. */
+        /** @description A request to increment a counter. All fields are optional. */
         IncrementRequest: {
             /**
              * Format: int64
-             * @description What to add; may be negative or zero. `by: n` reserves the block `previous + 1` to `value`. Default: 1.
+             * @description The amount to add; it may be negative or zero. Use `by: n` to reserve the block of n numbers from `previous + 1` to `value`. Default: 1.
              */
             by?: null | number;
             /**
              * Format: int64
-             * @description The smallest value that the counter may get; that of 64 bits if left out.
+             * @description The lowest allowed result. If omitted, the minimum of a signed 64-bit integer.
              */
             min?: null | number;
             /**
              * Format: int64
-             * @description The largest value that the counter may get; that of 64 bits if left out.
+             * @description The highest allowed result. If omitted, the maximum of a signed 64-bit integer.
              */
             max?: null | number;
             /**
              * Format: int64
-             * @description The value before the first increment of a counter that does not exist. Default: 0.
+             * @description The value to start from if the counter does not exist yet. Default: 0.
              */
             initial?: null | number;
         };
-        /** @description The service failed. */
+        /** @description Internal server error. */
         InternalErrorProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "internal-error";
@@ -2729,83 +2740,83 @@ export interface components {
             /** @constant */
             code: "invalid-request";
         };
-        /** @description Who joins a group. */
+        /** @description A request to join a group. */
         JoinRequest: {
-            /** @description Who joins: one process at a time, which keeps its name when it restarts. */
+            /** @description The member's name. Give each process its own name, and keep the name across restarts. */
             member: string;
-            /** @description What everybody sees of the member, its address for instance: any JSON value of at most 4 KiB. */
+            /** @description Data to publish to readers of the group, such as the member's address: any JSON value of at most 4 KiB. */
             data?: unknown;
             /**
              * Format: int32
-             * @description How much of the group's work the member gets, compared with others. Default: 1.
+             * @description The member's share of the partitions, relative to the weights of the other members. Default: 1.
              */
             weight?: null | number;
             /**
              * Format: int64
-             * @description How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer. Default: 30000.
+             * @description The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.
              */
             ttlMs?: null | number;
         };
-        /** @description A leader as everybody sees it. */
+        /** @description The publicly visible information about a leader. */
         LeaderReply: {
-            /** @description Who leads. */
+            /** @description The leader's candidate name. */
             candidate: string;
-            /** @description What it wants others to see. */
+            /** @description The value that the leader publishes. */
             value: unknown;
             /**
              * Format: int64
-             * @description Rises with every leader; also its fencing token.
+             * @description The leader's term, which is also its fencing token. Each new leader has a higher term.
              */
             term: number;
             /**
              * Format: date-time
-             * @description Since when; for people to read.
+             * @description When the leader was elected (wall-clock time, for display).
              */
             electedAt: string;
             /**
              * Format: int64
-             * @description About how much is left of its lease; null for a leader that was elected past this service.
+             * @description The approximate time left on the leader's lease, in milliseconds. Null for a leader that was elected directly in ZooKeeper, bypassing this service.
              */
             remainingMs: null | number;
         };
-        /** @description A leader's lease. */
+        /** @description The lease of an election's leader. */
         LeadershipReply: {
-            /** @description The election. */
+            /** @description The election's name. */
             name: string;
-            /** @description Who leads. */
+            /** @description The leader's candidate name. */
             candidate: string;
-            /** @description What everybody sees of it. */
+            /** @description The value that the leader publishes. */
             value: unknown;
             /**
              * Format: int64
-             * @description Rises with every leader. Whoever takes commands from leaders refuses those of an older term.
+             * @description The leader's term. Each new leader has a higher term, so a recipient of the leader's commands can reject those of an earlier leader.
              */
             term: number;
-            /** @description The secret that renews the lease, changes the value and resigns. Nobody else is shown it. */
+            /** @description The lease id, needed to renew, proclaim and resign. Keep it secret; the service does not show it to other clients. */
             leaseId: string;
             /**
              * Format: int64
-             * @description The term under the name that it has in all leases.
+             * @description The same number as `term`, under the name that all other leases use.
              */
             fencingToken: number;
             /**
              * Format: int64
-             * @description The lease ends this long after the request was sent that granted or last renewed it, plus `waitedMs`.
+             * @description The lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request that granted or last renewed it.
              */
             ttlMs: number;
             /**
              * Format: int64
-             * @description How much of the request's duration was waiting, rounded down; 0 for everything but a campaign.
+             * @description How long the request waited before the election, in milliseconds, rounded down. Always 0 for renew and proclaim.
              */
             waitedMs: number;
             /**
              * Format: date-time
-             * @description When the candidate was elected; for people to read, never for safety.
+             * @description When the candidate was elected (wall-clock time, for display).
              */
             acquiredAt: string;
             /**
              * Format: date-time
-             * @description When the lease ends if it is not renewed; for people to read, never for safety.
+             * @description When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop work.
              */
             expiresAt: string;
         };
@@ -2814,162 +2825,187 @@ export interface components {
             /** @constant */
             code: "lease-lost";
         };
-        /** @description A lease on a lock, granted or renewed. */
+        /** @description A granted or renewed lease on a lock. */
         LeaseReply: {
-            /** @description The lock. */
+            /** @description The lock's name. */
             name: string;
-            /** @description The secret that renews and releases the lease. Nobody else is shown it. */
+            /** @description The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients. */
             leaseId: string;
             /**
              * Format: int64
-             * @description Rises with every exclusive grant of the lock: hand it to what the lock protects, to refuse older ones. Holders that share the lock have the same token if they were granted it in one transaction.
+             * @description Every exclusive grant of the lock carries a higher token than the one before. Send it with your writes, so that your storage can reject a client that stalled and lost its lease. Shared holders that were granted the lock together have the same token.
              */
             fencingToken: number;
-            /** @description Exclusive or shared. */
+            /** @description The lock mode: `exclusive` or `shared`. */
             mode: components["schemas"]["LockMode"];
-            /** @description As given, or the caller's address. */
+            /** @description The `owner` sent with the request, or the client's IP address if none was sent. */
             owner: string;
             /**
              * Format: int64
-             * @description The lease ends this long after the request was sent, plus `waitedMs`.
+             * @description The lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.
              */
             ttlMs: number;
             /**
              * Format: int64
-             * @description How much of the request's duration was waiting, rounded down; 0 for a renewal.
+             * @description How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.
              */
             waitedMs: number;
             /**
              * Format: date-time
-             * @description When the lock was granted; for people to read, never for safety.
+             * @description When the lock was granted (wall-clock time, for display).
              */
             acquiredAt: string;
             /**
              * Format: date-time
-             * @description When the lease ends if it is not renewed; for people to read, never for safety.
+             * @description When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop work.
              */
             expiresAt: string;
         };
-        /** @description A lease that lasts. */
+        /** @description The state of an active lease. */
         LeaseStateReply: {
-            /** @description What is leased: `lock`, `multilock` for several at once, `election` for leadership, `semaphore` for permits, `group` for a member's place, or `once` for the turn to compute a value. */
+            /** @description What the lease is for: `lock`, `multilock` (several locks), `election` (leadership), `semaphore` (permits), `group` (membership) or `once` (the right to compute a value). */
             kind: string;
-            /** @description The names of what is leased. */
+            /** @description The names of the leased resources. */
             names: string[];
-            /** @description As given, or the caller's address. */
+            /** @description The `owner` sent with the request, or the client's IP address if none was sent. */
             owner: string;
-            /** @description How the lock is shared; not of a multilock, where each has its own, nor of permits. */
+            /** @description The lock mode. Omitted for semaphores, and for multi-locks, where each entry of `locks` has its own mode. */
             mode?: components["schemas"]["LockMode"];
             /**
              * Format: int64
-             * @description Its token.
+             * @description The lease's fencing token.
              */
             fencingToken: number;
             /**
              * Format: int64
-             * @description About how much is left of it; for people to read, never for safety.
+             * @description The approximate time left on the lease, in milliseconds. For display only; use the TTL from your last renewal to decide when to stop work.
              */
             remainingMs: number;
             /**
              * Format: int64
-             * @description How long a renewal makes it last if it names no other time.
+             * @description The lease's time to live in milliseconds, which a renewal uses if it omits `ttlMs`.
              */
             ttlMs: number;
             /**
              * Format: date-time
-             * @description Since when; for people to read.
+             * @description When the lease was granted (wall-clock time, for display).
              */
             acquiredAt: string;
-            /** @description What the owner wanted others to see. */
+            /** @description The metadata that the holder sent with its request. */
             metadata: {
                 [key: string]: string;
             };
-            /** @description The locks of a multilock, in the order of their names. */
+            /** @description For a multi-lock: its locks, sorted by name. */
             locks?: components["schemas"]["LeasedLock"][];
             /**
              * Format: int32
-             * @description How many permits it is for.
+             * @description For a semaphore: the number of permits held.
              */
             permits?: number;
-            /** @description Of a pool: which members it is for. */
+            /** @description For a pool: the pool members held. */
             members?: string[];
         };
-        /** @description A lock that is held together with others. */
+        /** @description One lock of a multi-lock lease. */
         LeasedLock: {
-            /** @description The lock. */
+            /** @description The lock's name. */
             name: string;
-            /** @description Exclusive or shared. */
+            /** @description The lock mode: `exclusive` or `shared`. */
             mode: components["schemas"]["LockMode"];
             /**
              * Format: int64
-             * @description Rises with every exclusive grant of the lock: hand it to what the lock protects, to refuse older ones. Holders that share the lock have the same token if they were granted it in one transaction.
+             * @description Every exclusive grant of the lock carries a higher token than the one before. Send it with your writes, so that your storage can reject a client that stalled and lost its lease. Shared holders that were granted the lock together have the same token.
              */
             fencingToken: number;
         };
-        /** @description Others use the same under another limit than the request names. */
+        /** @description The request's limit, number of parties or number of partitions differs from the value that is in effect. */
         LimitMismatchProblem: components["schemas"]["Problem"] & {
             /**
              * Format: int64
-             * @description With limit-mismatch: the one in force.
+             * @description The value that is in effect.
              */
             limit?: number;
             /** @constant */
             code: "limit-mismatch";
         };
-        /** @description How to get a value that one computes for all. Every member may be left out. */
+        /** @description A lock in a list. It has the same fields as a single lock, except that waiters are only counted. */
+        ListedLockReply: {
+            /** @description The lock's name. */
+            name: string;
+            /** @description False if the lock has no holder but is in its lock delay or minimum hold. */
+            held: boolean;
+            /** @description The mode in which the lock is held, or null if it has no holder. */
+            mode: null | components["schemas"]["LockMode"];
+            /** @description The holders; more than one only in shared mode. */
+            holders: components["schemas"]["HolderReply"][];
+            /**
+             * Format: int32
+             * @description The total number of waiters.
+             */
+            queueLength: number;
+            /**
+             * Format: int64
+             * @description The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise omitted.
+             */
+            lockDelayRemainingMs?: number;
+            /** @description The owner that released the lock, if the lock is unavailable because that owner's `minHoldMs` has not elapsed. Otherwise omitted. */
+            lastOwner?: string;
+        };
+        /** @description A request for a value that one client computes while the others wait (single flight). All fields are optional. */
         LoadRequest: {
             /**
              * Format: int64
-             * @description How long the loader may take without a renewal. It counts that from the moment it sent this request, plus `waitedMs` of the answer. Default: 30000.
+             * @description The time to live of your lease if you become the loader, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.
              */
             ttlMs?: null | number;
             /**
              * Format: int64
-             * @description How long to wait while another one computes the value; 0 to be refused at once. Default: 10000.
+             * @description How long to wait while another client computes the value, in milliseconds. With 0 the request fails immediately in that case. Default: 10000.
              */
             waitMs?: null | number;
-            /** @description Who asks, for people to read; not an identity. The caller's address if left out. */
+            /** @description A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address. */
             owner?: null | string;
-            /** @description Texts that everybody may see who looks up the loader's lease; at most 4 KiB together, as JSON. */
+            /** @description String key-value pairs that are returned when the loader's lease is looked up. At most 4 KiB as JSON. */
             metadata?: null | {
                 [key: string]: string;
             };
         };
-        /** @description The lock is not free, with everything a caller needs to decide whether to try again. */
+        /** @description The lock is unavailable. The fields describe its holders and waiters, to help you decide whether to retry. */
         LockHeldProblem: components["schemas"]["Problem"] & {
-            /** @description With lock-held: who holds the lock, or those of several locks that are not free; then each with its lock's name. */
+            /** @description The current holders. For a multi-lock request, the holders of all unavailable locks, each with the lock's `name`. */
             holders?: components["schemas"]["HolderReply"][];
             /**
              * Format: int32
-             * @description With lock-held: how many wait for the lock, or for those of several that are not free.
+             * @description The number of waiters. For a multi-lock request, the total for all unavailable locks.
              */
             queueLength?: number;
-            /** @description With lock-held: owners who wait for each other, you first and last, if you have waited in a deadlock. Waiting again does not help: release what you hold. Owners are told apart by their names: give each process its own. */
+            /** @description Present if the request waited in a deadlock: the cycle of owners, starting and ending with yours. Retrying will not help until you release the locks that you hold. Detection relies on `owner`, so give each process a unique one. */
             deadlock?: string[];
             /** @constant */
             code: "lock-held";
         };
-        /** @description A page of held locks. */
+        /** @description A page of locks that are held, or in their lock delay or minimum hold. */
         LockListReply: {
-            /** @description The locks in the order of their names. */
-            items: components["schemas"]["HeldLockReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The locks, sorted by name. */
+            items: components["schemas"]["ListedLockReply"][];
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
         /**
-         * @description How a lock is shared; `"exclusive"` or `"shared"` in JSON.
+         * @description The mode of a lock: `exclusive` or `shared`.
          * @enum {string}
          */
         LockMode: "exclusive" | "shared";
-        /** @description Who holds a lock and who waits for it. A lock that nobody ever used looks like one that is free. */
+        /** @description The holders and waiters of a lock. A lock that was never used is reported as free. */
         LockReply: {
-            /** @description The lock. */
+            /** @description The lock's name. */
             name: string;
-            /** @description Whether anybody holds it. */
+            /** @description Whether the lock has at least one holder. */
             held: boolean;
-            /** @description How it is held; null while it is free. */
+            /** @description The mode in which the lock is held, or null if it has no holder. */
             mode: null | components["schemas"]["LockMode"];
             /** @description The holders; more than one only in shared mode. */
             holders: components["schemas"]["HolderReply"][];
@@ -2977,192 +3013,197 @@ export interface components {
             waiters: components["schemas"]["WaiterReply"][];
             /**
              * Format: int32
-             * @description The number of all waiters.
+             * @description The total number of waiters.
              */
             queueLength: number;
             /**
              * Format: int64
-             * @description About how much is left of the lock delay, or of `minHoldMs` after a release. Nobody gets the lock meanwhile. Left out if there is neither.
+             * @description The approximate time until the lock can be acquired again, in milliseconds, if it is in its lock delay or minimum hold. Otherwise omitted.
              */
             lockDelayRemainingMs?: number;
-            /** @description Who released the lock before its `minHoldMs` was over; left out if that is not why it is closed. */
+            /** @description The owner that released the lock, if the lock is unavailable because that owner's `minHoldMs` has not elapsed. Otherwise omitted. */
             lastOwner?: string;
         };
-        /** @description One of several locks. */
+        /** @description One lock in a multi-lock request. */
         LockToAcquire: {
-            /** @description The lock. */
+            /** @description The lock's name. */
             name: string;
-            /** @description One exclusive holder, or any number of shared ones. Default: exclusive. */
+            /** @description `exclusive` allows one holder (a write lock). `shared` allows any number of shared holders and no exclusive holder (a read lock). Default: exclusive. */
             mode?: null | components["schemas"]["LockMode"];
         };
-        /** @description A member's lease. */
+        /** @description The lease of a group member. */
         MemberLeaseReply: {
-            /** @description The group. */
+            /** @description The group's name. */
             name: string;
-            /** @description Who joined. */
+            /** @description The member's name. */
             member: string;
             /**
              * Format: int64
-             * @description The group's: rises with every change of its members.
+             * @description The group's generation, which increases with every membership change.
              */
             generation: number;
-            /** @description The secret that renews the lease, asks for work and leaves. Nobody else is shown it. */
+            /** @description The lease id, needed to renew, request an assignment and leave. Keep it secret; the service does not show it to other clients. */
             leaseId: string;
             /**
              * Format: int64
-             * @description Rises with everybody who joins. What a member does with its work has tokens of its own.
+             * @description A number that increases with every join. To protect work on a partition, use that partition's own fencing token instead.
              */
             fencingToken: number;
             /**
              * Format: int64
-             * @description The lease ends this long after the request was sent that granted or last renewed it, plus `waitedMs`.
+             * @description The lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request that granted or last renewed it.
              */
             ttlMs: number;
             /**
              * Format: int64
-             * @description How much of the request's duration was waiting, rounded down; 0 for a renewal.
+             * @description How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.
              */
             waitedMs: number;
             /**
              * Format: date-time
-             * @description When the member joined; for people to read, never for safety.
+             * @description When the member joined (wall-clock time, for display).
              */
             acquiredAt: string;
             /**
              * Format: date-time
-             * @description When the lease ends if it is not renewed; for people to read, never for safety.
+             * @description When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop work.
              */
             expiresAt: string;
         };
-        /** @description A consumer has the message. */
+        /** @description The message is leased. */
         MessageLeasedProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "message-leased";
         };
-        /** @description There is no such message. */
+        /** @description The message was not found. */
         MessageNotFoundProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "message-not-found";
         };
         /** @description A leased message. */
         MessageReply: {
-            /** @description Its id, the same at every delivery. */
+            /** @description The message's id, which is the same in every delivery. */
             messageId: string;
-            /** @description The secret that acknowledges this delivery. */
+            /** @description The lease id of this delivery, needed to ack, nack or extend it. It is like a receipt handle in SQS; keep it secret. */
             leaseId: string;
-            /** @description The body as it was sent. */
+            /** @description The body, exactly as it was enqueued. */
             body: unknown;
             /**
              * Format: int32
-             * @description Its priority, 9 the highest.
+             * @description The message's priority, from 0 (lowest) to 9 (highest).
              */
             priority: number;
             /**
              * Format: int32
-             * @description 1 at the first delivery.
+             * @description The number of times that the message has been delivered, including this delivery.
              */
             deliveryCount: number;
             /**
              * Format: date-time
-             * @description When it was put into the queue; for people to read.
+             * @description When the message was enqueued (wall-clock time, for display).
              */
             enqueuedAt: string;
             /**
              * Format: int64
-             * @description How long it is hidden from others.
+             * @description How long the message is hidden from other consumers (the visibility timeout), in milliseconds.
              */
             leaseMs: number;
+            /**
+             * Format: date-time
+             * @description The time of the run that enqueued the message. Omitted unless a schedule enqueued it.
+             */
+            scheduledAt?: string;
         };
-        /** @description What an acquisition of several locks asks for: all of them or none. */
+        /** @description A request to acquire several locks atomically: either all are granted or none. */
         MultiAcquireRequest: {
-            /** @description The locks, each once. Their order means nothing. */
+            /** @description The locks to acquire, without duplicates. The order does not matter. */
             locks: components["schemas"]["LockToAcquire"][];
             /**
              * Format: int64
-             * @description How long the lease lasts without a renewal. Count it from the moment this request is sent, plus `waitedMs` of the answer. Default: 30000.
+             * @description The lease's time to live, in milliseconds. Unless you renew it, the lease is valid for the response's `waitedMs` plus `ttlMs`, counted from when you sent this request. Default: 30000.
              */
             ttlMs?: null | number;
             /**
              * Format: int64
-             * @description How long to wait in the queues if not all locks are free; 0 to be refused at once. Advised: 50 s or less behind proxies. Default: 0.
+             * @description How long to wait if any of the locks is held, in milliseconds. With 0 the request fails immediately. Use 50,000 or less behind a proxy. Default: 0.
              */
             waitMs?: null | number;
             /**
              * Format: int64
-             * @description For how long nobody gets the locks if the lease ends otherwise than by its release: when it expires or is force-released. Default: 0.
+             * @description How long the locks stay unavailable after this lease expires or is force-released, in milliseconds. It does not apply after a normal release. Default: 0.
              */
             lockDelayMs?: null | number;
-            /** @description Who asks, for people to read; not an identity. The caller's address if left out. */
+            /** @description A label for the holder, shown to other clients. It is not used for authentication. Defaults to the client's IP address. */
             owner?: null | string;
-            /** @description Texts that everybody may see who reads one of the locks; at most 4 KiB together, as JSON. */
+            /** @description String key-value pairs that are visible to every client that can read one of the locks. At most 4 KiB as JSON. */
             metadata?: null | {
                 [key: string]: string;
             };
         };
-        /** @description One lease on several locks, granted or renewed. */
+        /** @description A granted or renewed lease on several locks. */
         MultiLeaseReply: {
-            /** @description The locks in the order of their names. */
+            /** @description The locks, sorted by name. */
             locks: components["schemas"]["LeasedLock"][];
-            /** @description The secret that renews and releases the lease. Nobody else is shown it. */
+            /** @description The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients. */
             leaseId: string;
             /**
              * Format: int64
-             * @description The token of all the locks, which were granted in one transaction.
+             * @description The fencing token. It is the same for all the locks, because they were granted in one transaction.
              */
             fencingToken: number;
-            /** @description As given, or the caller's address. */
+            /** @description The `owner` sent with the request, or the client's IP address if none was sent. */
             owner: string;
             /**
              * Format: int64
-             * @description The lease ends this long after the request was sent, plus `waitedMs`.
+             * @description The lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.
              */
             ttlMs: number;
             /**
              * Format: int64
-             * @description How much of the request's duration was waiting, rounded down; 0 for a renewal.
+             * @description How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.
              */
             waitedMs: number;
             /**
              * Format: date-time
-             * @description When the locks were granted; for people to read, never for safety.
+             * @description When the locks were granted (wall-clock time, for display).
              */
             acquiredAt: string;
             /**
              * Format: date-time
-             * @description When the lease ends if it is not renewed; for people to read, never for safety.
+             * @description When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop work.
              */
             expiresAt: string;
         };
-        /** @description What giving back did. */
+        /** @description The result of returning messages to the queue. */
         NackReply: {
             /**
              * Format: int32
-             * @description How many messages went back to their places, or became dead letters.
+             * @description The number of messages that were requeued or dead-lettered.
              */
             nacked: number;
-            /** @description The leases that had ended before. */
+            /** @description The ids of the leases that had already ended. */
             lost: string[];
         };
-        /** @description Which deliveries could not be processed. */
+        /** @description A request to return messages that could not be processed (a negative acknowledgement). */
         NackRequest: {
-            /** @description The leases from the answer to dequeue. */
+            /** @description The lease ids returned by dequeue. */
             leaseIds: string[];
             /**
              * Format: int64
-             * @description How long the messages stay hidden from everybody; 0 if they are ready again at once. What the queue's `backoffMs` says if left out.
+             * @description How long to delay the next delivery, in milliseconds. With 0 the messages are ready immediately. If omitted, the queue's backoff applies.
              */
             delayMs?: null | number;
-            /** @description Why, for people to read. It stays with the messages, also with dead letters. */
+            /** @description Why processing failed. The reason is stored in each message's delivery history, which dead letters keep. */
             reason?: null | string;
         };
-        /** @description The name is another principal's. */
+        /** @description The name is used by another principal. */
         NameTakenProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "name-taken";
         };
-        /** @description One message of several. */
+        /** @description A message to enqueue. */
         NewMessage: {
-            /** @description Any JSON value, null included; at most 256 KiB. It comes out as it went in. */
+            /** @description The message body: any JSON value of at most 256 KiB, including null. It is delivered exactly as sent. */
             body: unknown;
             /**
              * Format: int64
@@ -3179,90 +3220,90 @@ export interface components {
             deduplicationKey?: null | string;
             groupId?: null | string;
         };
-        /** @description There are not enough free permits, with everything a caller needs to decide whether to try again. */
+        /** @description Too few permits are available. The fields describe the semaphore's holders and waiters, to help you decide whether to retry. */
         NoPermitsProblem: components["schemas"]["Problem"] & {
             /**
              * Format: int32
-             * @description With no-permits: how many permits there are.
+             * @description The total number of permits.
              */
             limit?: number;
             /**
              * Format: int32
-             * @description With no-permits: how many of them nobody holds.
+             * @description The number of permits that are not held.
              */
             available?: number;
-            /** @description With no-permits: who holds the others. */
+            /** @description The current holders. */
             holders?: components["schemas"]["PermitHolderReply"][];
             /**
              * Format: int32
-             * @description With no-permits: how many wait.
+             * @description The number of waiters.
              */
             queueLength?: number;
             /** @constant */
             code: "no-permits";
         };
-        /** @description The candidate was not elected. It never led, and stands no longer. */
+        /** @description The candidate was not elected. It never became the leader and is no longer waiting. */
         NotElectedProblem: components["schemas"]["Problem"] & {
-            /** @description With not-elected: who leads; null if nobody did at that moment. */
+            /** @description The current leader, or null if there was none at that moment. */
             leader?: null | components["schemas"]["LeaderReply"];
             /** @constant */
             code: "not-elected";
         };
-        /** @description There is nothing here. */
+        /** @description Not found. */
         NotFoundProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "not-found";
         };
-        /** @description The value is not there yet. */
+        /** @description The value is still being computed. */
         NotLoadedProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "not-loaded";
         };
-        /** @description The value, or the task to compute it. Members that the role has not are left out. */
+        /** @description Either the cached value or a lease to compute it, depending on `role`. Fields that do not apply to the role are omitted. */
         OnceReply: {
             /** @description The value's key. */
             key: string;
-            /** @description `reader`: here is the value. `loader`: you, and nobody else, are to compute it, and publish it with `PUT`. */
+            /** @description `reader`: the response contains the value. `loader`: you alone must compute the value and publish it with `PUT`. */
             role: components["schemas"]["OnceRole"];
             /** @description For a reader: the value. */
             value?: unknown;
             /**
              * Format: int64
-             * @description For a reader: how long ago it was published.
+             * @description For a reader: the time since the value was published, in milliseconds.
              */
             ageMs?: number;
-            /** @description For a loader: the secret that publishes the value, renews the lease and gives it back. */
+            /** @description For a loader: the lease id, needed to publish the value and to renew or release the lease. Keep it secret. */
             leaseId?: string;
             /**
              * Format: int64
-             * @description For a loader: rises with every loader.
+             * @description For a loader: the fencing token. Each new loader has a higher one.
              */
             fencingToken?: number;
-            /** @description For a loader: as given, or its address. */
+            /** @description For a loader: the `owner` sent with the request, or the client's IP address. */
             owner?: string;
             /**
              * Format: int64
-             * @description For a loader: the lease ends this long after the request was sent, plus `waitedMs`.
+             * @description For a loader: the lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.
              */
             ttlMs?: number;
             /**
              * Format: int64
-             * @description For a loader: how much of the request's duration was waiting, rounded down.
+             * @description For a loader: how long the request waited before the grant, in milliseconds, rounded down.
              */
             waitedMs?: number;
             /**
              * Format: date-time
-             * @description For a loader: since when it is one; for people to read, never for safety.
+             * @description For a loader: when the lease was granted (wall-clock time, for display).
              */
             acquiredAt?: string;
             /**
              * Format: date-time
-             * @description For a loader: when the lease ends if it is not renewed; for people to read, never for safety.
+             * @description For a loader: when the lease expires unless it is renewed. This is the server's wall-clock time, for display only.
              */
             expiresAt?: string;
         };
         /**
-         * @description What a caller is who wants a value.
+         * @description The role of a client that requested a single-flight value.
          * @enum {string}
          */
         OnceRole: "reader" | "loader";
@@ -3271,210 +3312,210 @@ export interface components {
             /** @constant */
             code: "outcome-unknown";
         };
-        /** @description A participant. */
+        /** @description A participant at a barrier. */
         ParticipantReply: {
-            /** @description The name. */
+            /** @description The participant's name. */
             participant: string;
-            /** @description What it wants the others to see; null if it brought nothing. */
+            /** @description The data that the participant sent, or null if it sent none. */
             data: unknown;
         };
-        /** @description As the request to pass a fence. */
+        /** @description Checks a fencing token against a fence. The transaction fails if the token is stale. */
         PassOperation: {
-            /** @description The resource. */
+            /** @description The name of the resource that the fence protects. */
             resource: string;
             /** Format: int64 */
             fencingToken: number;
         };
-        /** @description Who wants to write to a resource. */
+        /** @description A request to check a fencing token against a fence before writing to the resource that it protects. */
         PassRequest: {
             /**
              * Format: int64
-             * @description The fencing token of the caller's lease.
+             * @description The fencing token of your lease.
              */
             fencingToken: number;
         };
         /** @description A holder of permits. */
         PermitHolderReply: {
-            /** @description Who holds them, as that caller named itself. */
+            /** @description The `owner` that the holder sent, or its IP address. */
             owner: string;
             /**
              * Format: int32
-             * @description How many.
+             * @description The number of permits held.
              */
             permits: number;
-            /** @description Of a pool: which members. Left out otherwise. */
+            /** @description For a pool: the members held. Otherwise omitted. */
             members?: string[];
             /**
              * Format: int64
-             * @description Its token.
+             * @description The holder's fencing token.
              */
             fencingToken: number;
             /**
              * Format: date-time
-             * @description Since when; for people to read.
+             * @description When the permits were granted (wall-clock time, for display).
              */
             acquiredAt: string;
             /**
              * Format: int64
-             * @description About how much is left of its lease.
+             * @description The approximate time left on the holder's lease, in milliseconds.
              */
             remainingMs: number;
-            /** @description What it wanted others to see. */
+            /** @description The metadata that the holder sent with its request. */
             metadata: {
                 [key: string]: string;
             };
         };
-        /** @description A lease on permits, granted or renewed. */
+        /** @description A granted or renewed lease on permits of a semaphore. */
         PermitLeaseReply: {
-            /** @description The semaphore. */
+            /** @description The semaphore's name. */
             name: string;
             /**
              * Format: int32
-             * @description How many permits it is for.
+             * @description The number of permits held.
              */
             permits: number;
-            /** @description Of a pool: which members are yours alone for as long as the lease lasts. Left out otherwise. */
+            /** @description For a pool: the members that you hold exclusively while the lease is valid. Otherwise omitted. */
             members?: string[];
-            /** @description The secret that renews and releases the lease. Nobody else is shown it. */
+            /** @description The lease id, needed to renew and release the lease. Keep it secret; the service does not show it to other clients. */
             leaseId: string;
             /**
              * Format: int64
-             * @description Rises with every grant of one member of a pool: hand it to that member, to refuse older ones. Holders of the permits of other semaphores may have the same one.
+             * @description The fencing token. In a pool it increases with every grant of a given member, so that member can reject an earlier holder. In a plain semaphore, several holders can have the same token.
              */
             fencingToken: number;
-            /** @description As given, or the caller's address. */
+            /** @description The `owner` sent with the request, or the client's IP address if none was sent. */
             owner: string;
             /**
              * Format: int64
-             * @description The lease ends this long after the request was sent, plus `waitedMs`.
+             * @description The lease's time to live, in milliseconds. The lease is valid for `waitedMs` + `ttlMs`, counted from when you sent the request.
              */
             ttlMs: number;
             /**
              * Format: int64
-             * @description How much of the request's duration was waiting, rounded down; 0 for a renewal.
+             * @description How long the request waited before the grant, in milliseconds, rounded down. Always 0 for a renewal.
              */
             waitedMs: number;
             /**
              * Format: date-time
-             * @description When the permits were granted; for people to read, never for safety.
+             * @description When the permits were granted (wall-clock time, for display).
              */
             acquiredAt: string;
             /**
              * Format: date-time
-             * @description When the lease ends if it is not renewed; for people to read, never for safety.
+             * @description When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop work.
              */
             expiresAt: string;
         };
-        /** @description A waiter for permits. */
+        /** @description A client that is waiting for permits. */
         PermitWaiterReply: {
             /**
              * Format: int32
-             * @description Its place in the queue, from 1.
+             * @description The waiter's queue position, starting at 1.
              */
             position: number;
-            /** @description Who waits, as that caller named itself. */
+            /** @description The `owner` that the waiter sent, or its IP address. */
             owner: string;
             /**
              * Format: int32
-             * @description How many it wants.
+             * @description The number of permits requested.
              */
             permits: number;
             /**
              * Format: int64
-             * @description About how long it has been waiting.
+             * @description The approximate time that the waiter has been waiting, in milliseconds.
              */
             waitingMs: number;
         };
-        /** @description The precondition does not hold. */
+        /** @description Precondition failed. */
         PreconditionFailedProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "precondition-failed";
         };
-        /** @description The answer of a health probe that succeeds. */
+        /** @description The response of a successful health probe. */
         ProbeReply: {
-            /** @description `live` or `ready`. */
+            /** @description `live`, `ready`, or `disk-full` if the instance serves requests but rejects new data. */
             status: string;
         };
-        /** @description Why a request was not carried out, as RFC 9457 describes it. Every error of the service has this shape. */
+        /** @description An error response in the problem details format of RFC 9457. Every error from the service has this shape. */
         Problem: {
-            /** @description Where the service says what this kind of problem means and what to do: `/problems/` and the code. */
+            /** @description The path at which the service explains this error and how to handle it: `/problems/` followed by the code. */
             type: string;
-            /** @description The kind of problem in a few words, always the same for one code. */
+            /** @description A short summary of this kind of error. */
             title: string;
             /**
              * Format: int32
              * @description The HTTP status.
              */
             status: number;
-            /** @description This occurrence in one sentence, for people. */
+            /** @description A human-readable explanation of this occurrence. */
             detail: string;
-            /** @description The stable code for programs to switch on. */
+            /** @description A stable, machine-readable error code. Branch on this field, not on the title or detail. */
             code: string;
-            /** @description Finds the request in the logs and traces of the service; that of `traceparent` if the request had one. */
+            /** @description The id under which the request appears in the service's logs and traces. It is taken from `traceparent` if the request had that header. */
             traceId: string;
-            /** @description With invalid-request: what is wrong, by the name of the member, parameter or header. */
+            /** @description For `invalid-request`: the validation errors, keyed by the name of the field, parameter or header. */
             errors?: {
                 [key: string]: string[];
             };
             /**
              * Format: int32
-             * @description In the answer to a transaction: which of its operations was refused, counted from 0. Nothing was done.
+             * @description For a transaction: the zero-based index of the operation that failed. None of the operations was applied.
              */
             index?: number;
-            /** @description With lease-lost from a queue: the lease, as an answer about several leases tells it. */
+            /** @description For `lease-lost` from ack, nack or extend: the lost lease id, in the same form as in a successful response. */
             lost?: string[];
             /**
              * Format: int64
-             * @description When trying again may make sense; the header Retry-After says the same in seconds.
+             * @description The suggested delay before a retry, in milliseconds. The `Retry-After` header has the same delay, rounded up to seconds.
              */
             retryAfterMs?: number;
         };
-        /** @description A leader's new value. */
+        /** @description A request to change the value that the leader publishes. */
         ProclaimRequest: {
-            /** @description The secret from the answer to campaign. */
+            /** @description The lease id returned by campaign. */
             leaseId: string;
-            /** @description What everybody sees of the leader from now on: any JSON value of at most 4 KiB, null included. */
+            /** @description The new value: any JSON value of at most 4 KiB, including null. */
             value: unknown;
         };
-        /** @description The value that a loader has computed. */
+        /** @description A loader's request to publish the value that it computed. */
         PublishRequest: {
-            /** @description The loader's lease, which ends with this request. */
+            /** @description The loader's lease id. Publishing releases the lease. */
             leaseId: string;
-            /** @description Any JSON value of at most 256 KiB, null included. */
+            /** @description Any JSON value of at most 256 KiB, including null. */
             value: unknown;
             /**
              * Format: int64
-             * @description How long the value is good. Who asks later computes it anew. Default: 60000.
+             * @description How long the value is cached, in milliseconds. After that, the next client to request it becomes the loader. Default: 60000.
              */
             ttlMs?: null | number;
         };
-        /** @description What a purge did. */
+        /** @description The result of a purge. */
         PurgeReply: {
             /**
              * Format: int64
-             * @description How many messages were removed.
+             * @description The number of messages deleted.
              */
             purged: number;
         };
-        /** @description Which messages to remove. */
+        /** @description A request to delete all messages in a given state. */
         PurgeRequest: {
-            /** @description Those in which state; what consumers have stays. */
+            /** @description The state of the messages to delete. Leased messages are never purged. */
             state: components["schemas"]["PurgedState"];
         };
         /**
-         * @description Which messages a purge removes.
+         * @description The messages that a purge deletes.
          * @enum {string}
          */
         PurgedState: "ready" | "delayed" | "dead" | "all";
-        /** @description A configuration key and its new value. */
+        /** @description Sets a configuration key to a JSON value. */
         PutConfigOperation: {
-            /** @description The key. */
+            /** @description The key's name. */
             key: string;
-            /** @description Any JSON value, null included; at most 512 KiB. */
+            /** @description Any JSON value of at most 512 KiB, including null. */
             value: unknown;
-            /** @description Why, for those who read the key's history; at most 200 characters. */
+            /** @description A comment for the key's version history, of at most 200 characters. */
             comment?: null | string;
-            /** @description The lease with which the key goes, in the moment in which it ends. Left out: none, also if the key went with one before. */
+            /** @description Binds the key to this lease, so that the key is deleted when the lease ends. If omitted, an existing binding is removed. */
             leaseId?: null | string;
         };
         /** @description The queue is full. */
@@ -3484,182 +3525,193 @@ export interface components {
         };
         /** @description A page of queues. */
         QueueListReply: {
-            /** @description The queues in the order of their names. */
+            /** @description The queues, sorted by name. */
             items: components["schemas"]["QueueReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
-        /** @description A message as it is in the queue. */
+        /** @description A message in a queue, with its state and delivery history. */
         QueueMessageReply: {
-            /** @description Its id. */
+            /** @description The message's id. */
             messageId: string;
             /** @description `ready`, `delayed`, `leased` or `dead`. */
             state: string;
-            /** @description The body as it was sent. */
+            /** @description The body, exactly as it was enqueued. */
             body: unknown;
             /**
              * Format: int32
-             * @description Its priority.
+             * @description The message's priority, from 0 (lowest) to 9 (highest).
              */
             priority: number;
             /**
              * Format: int32
-             * @description How often it was delivered.
+             * @description The number of times that the message has been delivered.
              */
             deliveryCount: number;
             /**
              * Format: date-time
-             * @description When it was put into the queue; for people to read.
+             * @description When the message was enqueued (wall-clock time, for display).
              */
             enqueuedAt: string;
-            /** @description Its last deliveries, at most 5, the latest one last. */
+            /** @description The last five deliveries at most, oldest first. */
             deliveries: components["schemas"]["DeliveryReply"][];
-            /** @description Its group, if it has one. */
+            /** @description The message group. Omitted if the message has none. */
             groupId?: string;
             /**
              * Format: date-time
-             * @description When its delay is over, if it is delayed; for people to read.
+             * @description When a delayed message becomes ready (wall-clock time, for display). Omitted in other states.
              */
             availableAt?: string;
+            /**
+             * Format: date-time
+             * @description The time of the run that enqueued the message. Omitted unless a schedule enqueued it.
+             */
+            scheduledAt?: string;
         };
-        /** @description Messages of a queue, in the order in which they leave. */
+        /** @description A page of a queue's messages, in delivery order. */
         QueueMessagesReply: {
             /** @description The messages. */
             items: components["schemas"]["QueueMessageReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
         };
-        /** @description A queue. */
+        /** @description The message counts and settings of a queue. */
         QueueReply: {
-            /** @description Its name. */
+            /** @description The queue's name. */
             name: string;
             /**
              * Format: int64
-             * @description Messages that can be leased.
+             * @description The number of messages that are ready for delivery.
              */
             ready: number;
             /**
              * Format: int64
-             * @description Messages that are hidden until their delays are over.
+             * @description The number of messages whose delay has not elapsed.
              */
             delayed: number;
             /**
              * Format: int64
-             * @description Messages on lease.
+             * @description The number of messages that are leased to consumers (in flight).
              */
             leased: number;
             /**
              * Format: int64
-             * @description Messages that were delivered too often.
+             * @description The number of dead letters: messages that reached `maxDeliveries` without being acknowledged.
              */
             deadLettered: number;
             /**
              * Format: int64
-             * @description How long ago the oldest message that is no dead letter was enqueued, by ZooKeeper's wall clock; null if there is none.
+             * @description The age of the oldest message in milliseconds, by ZooKeeper's wall clock, not counting dead letters. Null if there is no such message.
              */
             oldestAgeMs: null | number;
-            /** @description Whether nobody gets messages until the queue is resumed. */
+            /** @description Whether delivery is paused. */
             paused: boolean;
-            /** @description Its settings. */
+            /** @description The queue's settings. */
             settings: components["schemas"]["QueueSettingsReply"];
         };
         /** @description The settings of a queue. */
         QueueSettingsReply: {
             /**
              * Format: int64
-             * @description The most messages, dead letters not counted.
+             * @description The maximum number of messages in the queue. Leased and delayed messages count; dead letters do not.
              */
             maxLength: number;
             /**
              * Format: int64
-             * @description After how many deliveries a message becomes a dead letter; 0 for never.
+             * @description The number of failed deliveries after which a message becomes a dead letter. 0 means no limit.
              */
             maxDeliveries: number;
             /**
              * Format: int64
-             * @description How long a message stays hidden after its first delivery has failed, doubled after each further one.
+             * @description The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure.
              */
             backoffMs: number;
             /**
              * Format: int64
-             * @description The longest time that `backoffMs` grows to.
+             * @description The upper limit of the redelivery delay, in milliseconds.
              */
             maxBackoffMs: number;
-            /** @description What a dead letter means for its group. */
+            /** @description What happens to a message group when one of its messages is dead-lettered: `continue` delivers the next message, and `stop` blocks the group until the dead letter is redriven or deleted. */
             onDeadLetter: components["schemas"]["DeadLetterEffect"];
-            /** @description For how long deduplication keys keep other messages out. */
+            /** @description How long a deduplication key is remembered: `window` for `deduplicationWindowMs`, or `until-acked` for as long as its message is in the queue. */
             deduplicate: components["schemas"]["DeduplicationScope"];
             /**
              * Format: int64
-             * @description How long deduplication keys are remembered.
+             * @description How long a deduplication key is remembered if `deduplicate` is `window`, in milliseconds.
              */
             deduplicationWindowMs: number;
         };
-        /** @description The caller, or all callers together, have as much of something as they may have. */
+        /** @description A limit of one principal, or of the whole service, is reached. */
         QuotaExceededProblem: components["schemas"]["Problem"] & {
-            /** @description With quota-exceeded: what there is no more of, in a few words. */
+            /** @description The limited resource, such as `stored bytes`. */
             what?: string;
             /**
              * Format: int64
-             * @description With quota-exceeded: how much of it is in use.
+             * @description The current usage.
              */
             used?: number;
             /**
              * Format: int64
-             * @description With quota-exceeded: how much of it may be in use.
+             * @description The limit, in the same unit as `used`.
              */
             limit?: number;
+            /** @description The server setting that raises the limit. Omitted if the limit is fixed. */
+            setting?: string;
             /** @constant */
             code: "quota-exceeded";
         };
-        /** @description A page of rate limits that are not full. */
+        /** @description A page of the rate limits from which tokens were taken recently. */
         RateLimitListReply: {
-            /** @description The limits in the order of their names. */
+            /** @description The limits, sorted by name. */
             items: components["schemas"]["RateLimitReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
-        /** @description A rate limit, under the figures of the last request. */
+        /** @description The state of a rate limit, under the parameters of the last successful take. */
         RateLimitReply: {
-            /** @description Its name. */
+            /** @description The name of the limit. */
             name: string;
             /**
              * Format: int64
-             * @description How much may be taken in each window, or in each period.
+             * @description The number of tokens per window or period.
              */
             limit: number;
             /**
              * Format: int64
-             * @description The window; left out with a period.
+             * @description The length of the window in milliseconds. Omitted for a period.
              */
             windowMs?: number;
             /**
              * Format: int64
-             * @description The most that can be taken at once: what was asked for, or the limit.
+             * @description The most tokens that can be taken at once: the burst, or the limit if there is no burst.
              */
             burst: number;
             /**
              * Format: int64
-             * @description How much can be taken at once.
+             * @description The tokens that can be taken without waiting.
              */
             remaining: number;
             /**
              * Format: int64
-             * @description When it is full again.
+             * @description The time in milliseconds until the whole limit is available again, if nothing more is taken.
              */
             resetMs: number;
-            /** @description `day` or `month`; left out with a window. */
+            /** @description `day` or `month`. Omitted for a window. */
             period?: string;
-            /** @description With a period: where its days are those of the calendar. */
+            /** @description The IANA time zone of the period, in its canonical spelling. Omitted for a window. */
             timeZone?: string;
         };
-        /** @description What to take from one of several rate limits; the same as in a request for one. */
+        /** @description A take from one of several rate limits, with the same fields as a single take. */
         RateLimitToTake: {
-            /** @description The limit. */
+            /** @description The name of the limit. */
             name: string;
             /**
              * Format: int64
@@ -3681,224 +3733,241 @@ export interface components {
              */
             waitMs?: null | number;
         };
-        /** @description There is not enough left of a rate limit. Nothing was taken, also not from other limits of the same request. */
+        /** @description A rate limit has too few tokens. Nothing was taken from it or from the other limits of the request. */
         RateLimitedProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "rate-limited";
-            /** @description With rate-limited: false. */
+            /** @description Always false. */
             allowed?: boolean;
             /**
              * Format: int64
-             * @description With rate-limited: how much can be taken at once now.
+             * @description The number of tokens that can be taken without waiting.
              */
             remaining?: number;
             /**
              * Format: int64
-             * @description With rate-limited: when the limit is full again if nobody takes from it.
+             * @description The time in milliseconds until the whole limit is available again, if nothing more is taken.
              */
             resetMs?: number;
         };
-        /** @description What to read: one of the members. */
+        /** @description The resource to read. Set exactly one field. */
         ReadOperation: {
-            /** @description A counter. */
+            /** @description The name of a counter. */
             counter?: null | string;
-            /** @description A configuration key. */
+            /** @description The name of a configuration key. */
             config?: null | string;
-            /** @description A lock; only in a transaction of nothing but reads, which shows one moment. */
+            /** @description The name of a lock. Allowed only in a transaction that has no conditions and no writes. */
             lock?: null | string;
         };
-        /** @description What a redrive did. */
+        /** @description The result of a redrive. */
         RedriveReply: {
             /**
              * Format: int64
-             * @description How many dead letters are ready again.
+             * @description The number of dead letters requeued.
              */
             redriven: number;
         };
-        /** @description Which dead letters to put back. Every member may be left out. */
+        /** @description A request to requeue dead letters. All fields are optional. */
         RedriveRequest: {
             /**
              * Format: int64
-             * @description The most dead letters to put back, the oldest first; all if left out. Default: 1000000.
+             * @description The maximum number of dead letters to requeue, oldest first. Default: 1000000.
              */
             max?: null | number;
-            /** @description Only these. Those of them that are no dead letters stay as they are. */
+            /** @description Requeue only the dead letters with these ids. Ids of other messages are ignored. */
             messageIds?: null | string[];
         };
-        /** @description What became of leases that were to be released. */
+        /** @description The result of releasing several leases. */
         ReleaseLeasesReply: {
             /**
              * Format: int32
-             * @description How many were ended.
+             * @description The number of leases released.
              */
             released: number;
-            /** @description The ids of those that had ended before or never were. */
+            /** @description The ids of the leases that had already ended or never existed. */
             lost: string[];
         };
-        /** @description Which leases to end. */
+        /** @description A request to release several leases. */
         ReleaseLeasesRequest: {
-            /** @description The secrets from the answers that granted them: leases of any kinds, but for those on messages. */
+            /** @description The lease ids. All kinds of lease are accepted except leases on queue messages. */
             leaseIds: string[];
         };
-        /** @description Which lease on a lock to end. */
+        /** @description A request to release a lock. */
         ReleaseLockRequest: {
-            /** @description The secret from the answer to acquire. */
+            /** @description The lease id returned by acquire. */
             leaseId: string;
-            /** @description Whether others get the lock at once, although `minHoldMs` is not over: the work was not done, for instance. Default: false. */
+            /** @description If true, the lock becomes available immediately even if `minHoldMs` has not elapsed. Use it when the job failed and another client should run it. Default: false. */
             reopen?: null | boolean;
         };
-        /** @description Which lease to end. */
+        /** @description A request to release a lease. */
         ReleaseRequest: {
-            /** @description The secret from the answer to acquire. */
+            /** @description The lease id that was returned when the lease was granted. */
             leaseId: string;
         };
-        /** @description A partition that a member has given up. */
+        /** @description A partition that a member has stopped working on. */
         ReleasedPartition: {
             /**
              * Format: int32
-             * @description Its number.
+             * @description The partition number.
              */
             partition: number;
             /**
              * Format: int64
-             * @description The token under which the member had it.
+             * @description The fencing token with which the partition was assigned to the member.
              */
             fencingToken: number;
         };
-        /** @description What became of leases that were to be renewed. */
+        /** @description The result of renewing several leases. */
         RenewLeasesReply: {
-            /** @description Those that last. */
+            /** @description The leases that were renewed. */
             renewed: components["schemas"]["RenewedLeaseReply"][];
-            /** @description The ids of those that have ended, were released, or never were: stop what they protected. */
+            /** @description The ids of the leases that have ended or never existed. Stop the work that they protected. */
             lost: string[];
         };
-        /** @description Which leases to renew. */
+        /** @description A request to renew several leases. */
         RenewLeasesRequest: {
-            /** @description The secrets from the answers that granted them: leases of any kinds, but for those on messages. */
+            /** @description The lease ids. All kinds of lease are accepted except leases on queue messages. */
             leaseIds: string[];
             /**
              * Format: int64
-             * @description The leases from this request on; the present TTL of each if left out.
+             * @description The new time to live in milliseconds, counted from when you send this request. If omitted, each lease keeps its current TTL.
              */
             ttlMs?: null | number;
         };
-        /** @description Which member's lease to renew. */
+        /** @description A request to renew a member's lease. */
         RenewMemberRequest: {
-            /** @description The secret from the answer to join. */
+            /** @description The lease id returned by join. */
             leaseId: string;
             /**
              * Format: int64
-             * @description The lease from this request on; the present one's TTL if left out.
+             * @description The new time to live in milliseconds, counted from when you send this request. If omitted, the lease's current TTL is used.
              */
             ttlMs?: null | number;
-            /** @description What everybody sees of the member from now on: any JSON value of at most 4 KiB. It stays as it is if this is left out or null. */
+            /** @description New data to publish for the member: any JSON value of at most 4 KiB. If omitted or null, the data is unchanged. */
             data?: unknown;
         };
-        /** @description Which lease to renew. */
+        /** @description A request to renew a lease. */
         RenewRequest: {
-            /** @description The secret from the answer to acquire. */
+            /** @description The lease id that was returned when the lease was granted. */
             leaseId: string;
             /**
              * Format: int64
-             * @description The lease from this request on; the present one's TTL if left out.
+             * @description The new time to live in milliseconds, counted from when you send this request. If omitted, the lease's current TTL is used.
              */
             ttlMs?: null | number;
         };
         /** @description A lease that was renewed. */
         RenewedLeaseReply: {
-            /** @description The lease. */
+            /** @description The lease id. */
             leaseId: string;
             /**
              * Format: int64
-             * @description It ends this long after the request was sent that renewed it.
+             * @description The lease's time to live in milliseconds, counted from when you sent the renewal.
              */
             ttlMs: number;
             /**
              * Format: date-time
-             * @description When that is; for people to read, never for safety.
+             * @description When the lease expires unless it is renewed. This is the server's wall-clock time, for display only; use `ttlMs` to decide when to stop work.
              */
             expiresAt: string;
         };
-        /** @description Which lead to give back, and to whom. */
+        /** @description A request to give up leadership. */
         ResignRequest: {
-            /** @description The secret from the answer to campaign. */
+            /** @description The lease id returned by campaign. */
             leaseId: string;
-            /** @description The candidate that is to lead next, if it stands. The first in the queue is next if it does not, or if this is left out. */
+            /** @description The candidate that should become the next leader. If this is omitted or that candidate is not waiting, the first waiting candidate is elected. */
             successor?: null | string;
         };
-        /** @description Which version of a configuration key is to be the newest one. */
+        /** @description A request to restore an earlier version of a configuration key. */
         RollbackRequest: {
             /**
              * Format: int64
-             * @description A version that is kept; the history tells.
+             * @description The version to restore. It must still be listed in the key's history.
              */
             version: number;
         };
         /** @description A page of schedules. */
         ScheduleListReply: {
-            /** @description The schedules in the order of their names. */
+            /** @description The schedules, sorted by name. */
             items: components["schemas"]["ScheduleReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
-        /** @description A schedule. */
+        /** @description A schedule and its progress. */
         ScheduleReply: {
-            /** @description Its name. */
+            /** @description The name of the schedule. */
             name: string;
-            /** @description The queue that gets the messages. */
+            /** @description The queue that receives the messages. */
             queue: string;
-            /** @description The message, the same each time. */
+            /** @description The message that every run enqueues. */
             message: components["schemas"]["NewMessage"];
-            /** @description The cron expression, unless there is an interval. */
+            /** @description The cron expression. Omitted for an interval. */
             cron?: string;
-            /** @description The time zone of the cron expression. */
+            /** @description The IANA time zone of the cron expression, in its canonical spelling. Omitted for an interval. */
             timeZone?: string;
             /**
              * Format: int64
-             * @description The interval, unless there is a cron expression.
+             * @description The interval in milliseconds. Omitted for a cron expression.
              */
             everyMs?: number;
-            /** @description `once` or `skip`. */
+            /** @description The policy for missed runs: `once` or `skip`. */
             missed: string;
+            /** @description `active`; `paused`; `suspended` if the principal has lost a permission; or `invalid` if the stored settings cannot be evaluated. */
+            state: string;
             /**
              * Format: date-time
-             * @description When the next message comes. A time that has passed: it is late, since its queue is full, or no instance could do it.
+             * @description The next run; null unless the schedule is active. A time in the past means that the run is late.
              */
-            nextAt: string;
+            nextAt: null | string;
             /**
              * Format: date-time
-             * @description The time for which the last message was enqueued; null if there was none.
+             * @description The time for which the last enqueued message was scheduled; null if there was none.
              */
             lastAt: null | string;
-            /** @description The last message; null if there was none. */
+            /** @description The ID of the last enqueued message; null if there was none. */
             lastMessageId: null | string;
+            /**
+             * Format: int64
+             * @description How many runs enqueued no message. Runs that fell into a pause are not counted.
+             */
+            skippedRuns: number;
+            /** @description The most recent skip. Omitted if no run was skipped. */
+            lastSkipped?: components["schemas"]["SkippedRunReply"];
+            /** @description The principal that last set the schedule. Omitted if it was set without authentication. */
+            principal?: string;
+            /** @description Why the schedule is suspended or invalid. Omitted otherwise. */
+            error?: string;
         };
         /** @description A page of semaphores. */
         SemaphoreListReply: {
-            /** @description The semaphores in the order of their names. */
+            /** @description The semaphores, sorted by name. */
             items: components["schemas"]["SemaphoreReply"][];
-            /** @description What to give as `after` to get the next page; null if this is the last one. */
+            /** @description The cursor to pass as `after` to get the next page, or null on the last page. */
             next: null | string;
-            /** @description With `delimiter`: how names begin that go on below this level, up to the slash. Left out without it. */
+            /** @description The common prefixes of the names below this level, each ending in a slash, like subdirectories. Present only if `delimiter` was given. */
             prefixes?: string[];
+            /** @description The resources in this range whose stored data cannot be read. Omitted if there are none. */
+            unreadable?: components["schemas"]["UnreadableReply"][];
         };
-        /** @description How many permits a semaphore has, who holds them and who waits. */
+        /** @description The limit, holders and waiters of a semaphore. */
         SemaphoreReply: {
-            /** @description The semaphore. */
+            /** @description The semaphore's name. */
             name: string;
             /**
              * Format: int32
-             * @description How many permits there are.
+             * @description The total number of permits.
              */
             limit: number;
             /**
              * Format: int32
-             * @description How many of them nobody holds.
+             * @description The number of permits that are not held.
              */
             available: number;
-            /** @description The members of a pool; left out otherwise. */
+            /** @description For a pool: all of its members. Otherwise omitted. */
             members?: string[];
             /** @description The first 100 holders. */
             holders: components["schemas"]["PermitHolderReply"][];
@@ -3906,13 +3975,13 @@ export interface components {
             waiters: components["schemas"]["PermitWaiterReply"][];
             /**
              * Format: int32
-             * @description The number of all waiters.
+             * @description The total number of waiters.
              */
             queueLength: number;
         };
-        /** @description As the request to set a counter. */
+        /** @description Sets a counter's value. */
         SetCounterOperation: {
-            /** @description The counter. */
+            /** @description The counter's name. */
             counter: string;
             /**
              * Format: int64
@@ -3920,7 +3989,7 @@ export interface components {
              */
             value: number;
         };
-        /** @description What to set a counter to. */
+        /** @description A request to set a counter's value. */
         SetCounterRequest: {
             /**
              * Format: int64
@@ -3928,175 +3997,187 @@ export interface components {
              */
             value: number;
         };
-        /** @description The settings of a queue. What is left out gets its default. */
+        /** @description The settings of a queue. Omitted fields are reset to their defaults. */
         SetQueueRequest: {
             /**
              * Format: int64
-             * @description The most messages, those on lease and those delayed included, dead letters not. Default: 100000.
+             * @description The maximum number of messages in the queue. Leased and delayed messages count; dead letters do not. Default: 100000.
              */
             maxLength?: null | number;
             /**
              * Format: int64
-             * @description How often a message is delivered before it becomes a dead letter; 0 for as often as it takes. Default: 16.
+             * @description The number of failed deliveries after which a message becomes a dead letter. 0 means no limit. Default: 16.
              */
             maxDeliveries?: null | number;
             /**
              * Format: int64
-             * @description How long a message stays hidden after its first delivery has failed, doubled after each further one. Default: 0.
+             * @description The delay before a message is redelivered after its first failed delivery, in milliseconds. It doubles with each further failure. Default: 0.
              */
             backoffMs?: null | number;
             /**
              * Format: int64
-             * @description The longest time that `backoffMs` grows to. Default: 300000.
+             * @description The upper limit of the redelivery delay, in milliseconds. Must not be less than `backoffMs`. Default: 300000.
              */
             maxBackoffMs?: null | number;
-            /** @description What a dead letter means for its group. Default: continue. */
+            /** @description What happens to a message group when one of its messages is dead-lettered: `continue` delivers the next message, and `stop` blocks the group until the dead letter is redriven or deleted. Default: continue. */
             onDeadLetter?: null | components["schemas"]["DeadLetterEffect"];
-            /** @description For how long a deduplication key keeps other messages out. Default: window. */
+            /** @description How long a deduplication key is remembered: `window` for `deduplicationWindowMs`, or `until-acked` for as long as its message is in the queue. Default: window. */
             deduplicate?: null | components["schemas"]["DeduplicationScope"];
             /**
              * Format: int64
-             * @description How long a deduplication key is remembered. Default: 300000.
+             * @description How long a deduplication key is remembered if `deduplicate` is `window`, in milliseconds. Default: 300000.
              */
             deduplicationWindowMs?: null | number;
         };
-        /** @description What to enqueue where, and when: at the times of `cron` in `timeZone`, or every `everyMs`. */
+        /** @description A request to enqueue a message periodically: either at the times of `cron` in `timeZone`, or every `everyMs`. */
         SetScheduleRequest: {
-            /** @description The queue that gets the message. It is created if it does not exist. */
+            /** @description The queue that receives the messages. It is created if it does not exist. */
             queue: string;
-            /** @description The message, as in `messages` of enqueue; its body has at most 16 KiB. */
+            /** @description The message that every run enqueues, with the same fields as in enqueue. Its body may have up to 16 KiB. */
             message: components["schemas"]["NewMessage"];
-            /** @description A cron expression: minute, hour, day of the month, month, day of the week; if there are six fields, the first is the second. */
+            /** @description A crontab expression: minute, hour, day of month, month, day of week (0 or 7 is Sunday). With six fields, the first is the second. If both day fields are restricted, either may match. The AWS and Quartz dialects are rejected with a suggested equivalent. */
             cron?: null | string;
-            /** @description The time zone of `cron`, by its name in the IANA database, such as `Europe/Berlin`. Default: UTC. */
+            /** @description The IANA time zone of `cron`, such as `Europe/Berlin`. Case is ignored. Default: UTC. */
             timeZone?: null | string;
             /**
              * Format: int64
-             * @description The interval between two times. The first one comes after an interval.
+             * @description The interval between runs in milliseconds. The first run is one interval after the schedule is set.
              */
             everyMs?: null | number;
-            /** @description What to do about times that came while no instance was there: `once` enqueues one message for all of them, `skip` none. Default: once. */
+            /** @description What to do about runs that are more than 10 seconds late: `once` enqueues one message for all of them, `skip` none. Default: once. */
             missed?: null | string;
         };
-        /** @description How many permits a semaphore has, or, of a pool, which: one of the two. */
+        /** @description The settings of a semaphore. Send either `limit` for a plain semaphore or `members` for a pool of named resources. */
         SetSemaphoreRequest: {
             /**
              * Format: int64
-             * @description How many permits there are.
+             * @description The total number of permits.
              */
             limit?: null | number;
-            /** @description The members of a pool, each once: whoever acquires is told which ones it has for itself. */
+            /** @description The unique names of the pool's members. Each grant names the members that its holder may use exclusively. */
             members?: null | string[];
         };
-        /** @description The token is too old to pass. */
+        /** @description One run, or several consecutive runs, that enqueued no message. */
+        SkippedRunReply: {
+            /**
+             * Format: date-time
+             * @description The time for which the first of these runs was scheduled.
+             */
+            at: string;
+            /** @description `duplicate` if the queue had a message with the same `deduplicationKey`. For a run that was more than 10 seconds late: `queue-full`, `quota-exceeded`, or else `missed`. */
+            reason: string;
+        };
+        /** @description The fencing token is lower than one that has already passed the fence. */
         StaleTokenProblem: components["schemas"]["Problem"] & {
             /**
              * Format: int64
-             * @description With stale-token: the highest token that passed.
+             * @description The highest fencing token that has passed the fence.
              */
             highest?: number;
             /** @constant */
             code: "stale-token";
         };
-        /** @description Somebody else has the lock of the state. The members are those that Terraform reads, under its names. */
+        /** @description Another client holds the state's lock. The fields have the names that Terraform expects. */
         StateLockedProblem: components["schemas"]["Problem"] & {
-            /** @description With state-locked: the ID of the lock, which Terraform shows; the owner of a lock that Terraform did not take. */
+            /** @description The lock ID, which Terraform displays. If the lock was not acquired by Terraform, this is the holder's owner. */
             ID?: string;
-            /** @description With state-locked: who has the lock. */
+            /** @description The lock's holder. */
             Who?: string;
-            /** @description With state-locked: what they do. */
+            /** @description The Terraform operation that the holder is running. */
             Operation?: string;
             /**
              * Format: date-time
-             * @description With state-locked: since when.
+             * @description When the lock was acquired.
              */
             Created?: string;
             /** @constant */
             code: "state-locked";
         };
-        /** @description The state of the instance that answers. */
+        /** @description The status of the instance that handled the request. */
         StatusReply: {
             /** @description The service's version. */
             version: string;
-            /** @description Random, new with every start. */
+            /** @description A random id that the instance generates at every start. */
             instanceId: string;
-            /** @description Whether it is shutting down. */
+            /** @description Whether the instance is shutting down. */
             draining: boolean;
-            /** @description Its connection to ZooKeeper. */
+            /** @description The instance's connection to ZooKeeper. */
             zooKeeper: components["schemas"]["ZooKeeperReply"];
+            /** @description True while the disk of the embedded store is full and new data is rejected; otherwise absent. */
+            diskFull?: boolean;
         };
         /** @description ZooKeeper is not available. */
         StoreUnavailableProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "store-unavailable";
         };
-        /** @description What was taken from a rate limit. */
+        /** @description The result of a successful take from a rate limit. */
         TakeRateLimitReply: {
-            /** @description The limit. */
+            /** @description The name of the limit. */
             name: string;
-            /** @description True: there was enough. */
+            /** @description Always true. A rejected take is a 429. */
             allowed: boolean;
             /**
              * Format: int64
-             * @description How much can be taken at once now.
+             * @description The tokens that can now be taken without waiting.
              */
             remaining: number;
             /**
              * Format: int64
-             * @description 0: there is nothing to wait for.
+             * @description Always 0 in a successful response.
              */
             retryAfterMs: number;
             /**
              * Format: int64
-             * @description When the limit is full again if nobody takes from it.
+             * @description The time in milliseconds until the whole limit is available again, if nothing more is taken.
              */
             resetMs: number;
         };
-        /** @description What to take from a rate limit, and how much that lets through. The figures of each request count; what was taken stays when they change. */
+        /** @description A request to take tokens from a rate limit. It carries the limit's parameters; changing them does not reset the tokens already taken. */
         TakeRateLimitRequest: {
             /**
              * Format: int64
-             * @description How much to take; 0 only looks. Default: 1.
+             * @description The number of tokens to take; 0 only reads the state. Default: 1.
              */
             cost?: null | number;
             /**
              * Format: int64
-             * @description How much may be taken in each window, or in each period.
+             * @description The number of tokens per window or period.
              */
             limit: number;
             /**
              * Format: int64
-             * @description The window. Either this or `period` is required.
+             * @description The length of the window in milliseconds. Either this or `period` is required.
              */
             windowMs?: null | number;
-            /** @description `day` or `month`: the limit is full again when the next one begins in `timeZone`. */
+            /** @description `day` or `month`: the count resets at the start of each calendar day or month in `timeZone`. */
             period?: null | string;
-            /** @description With `period`: a time zone by its IANA name, such as `Europe/Berlin`. Default: UTC. */
+            /** @description With `period`: an IANA time zone, such as `Europe/Berlin`. Case is ignored. Default: UTC. */
             timeZone?: null | string;
             /**
              * Format: int64
-             * @description With `windowMs`: the most that can be taken at once after a pause. The limit then refills steadily, and a window can have as much more.
+             * @description With `windowMs`: makes the limit a token bucket of this capacity. A window then grants up to `limit` + `burst`.
              */
             burst?: null | number;
             /**
              * Format: int64
-             * @description How long to wait if there is not enough; 0 to be refused at once. Callers are served in the order in which they came. Default: 0.
+             * @description How long to wait for the tokens, in milliseconds; 0 rejects at once. Waiters are served in arrival order. Default: 0.
              */
             waitMs?: null | number;
         };
-        /** @description What was taken from several rate limits. */
+        /** @description The result of a successful take from several rate limits. */
         TakeRateLimitsReply: {
-            /** @description In the order of the request. */
+            /** @description One result per limit, in the order of the request. */
             limits: components["schemas"]["TakeRateLimitReply"][];
         };
-        /** @description What to take from several rate limits: from all of them, or from none. */
+        /** @description A request to take tokens from several rate limits atomically: from all of them or from none. */
         TakeRateLimitsRequest: {
-            /** @description 1 to 100 limits, each once. */
+            /** @description 1 to 100 limits with distinct names. */
             limits: components["schemas"]["RateLimitToTake"][];
         };
-        /** @description There are fewer members than asked for. */
+        /** @description The group has fewer members than requested. */
         TooFewMembersProblem: components["schemas"]["Problem"] & {
-            /** @description With too-few-members: the names of those who are there. */
+            /** @description The names of the current members. */
             present?: string[];
             /** @constant */
             code: "too-few-members";
@@ -4111,156 +4192,163 @@ export interface components {
             /** @constant */
             code: "too-many-waiters";
         };
-        /** @description One condition: one of `lease`, `counter`, `config` and `election`, with what goes with it. */
+        /** @description One condition of a transaction. Set exactly one of `lease`, `counter`, `config` and `election`, together with its related fields. */
         TransactionConditionRequest: {
-            /** @description A lease that is still held; not one on a message. */
+            /** @description A lease id. The condition is met if the lease is still held. Leases on queue messages are not supported. */
             lease?: null | string;
-            /** @description A counter that exists and is in the range of `atLeast` and `atMost`, or is what `equals` says. */
+            /** @description A counter's name. The condition is met if the counter exists and its value satisfies `atLeast` and `atMost`, or `equals`. */
             counter?: null | string;
             /**
              * Format: int64
-             * @description With `counter`: its smallest value.
+             * @description With `counter`: the minimum value, inclusive.
              */
             atLeast?: null | number;
             /**
              * Format: int64
-             * @description With `counter`: its largest value.
+             * @description With `counter`: the maximum value, inclusive.
              */
             atMost?: null | number;
             /**
              * Format: int64
-             * @description With `counter`: its value.
+             * @description With `counter`: the exact value.
              */
             equals?: null | number;
-            /** @description A configuration key that has the entity tag `etag`. */
+            /** @description A configuration key's name. The condition is met if the key's `ETag` equals `etag`. */
             config?: null | string;
-            /** @description With `config`: the key's entity tag, as `ETag` gives it; null if the key must not exist. */
+            /** @description With `config`: the expected `ETag`, or null to require that the key does not exist. */
             etag?: unknown;
-            /** @description An election in which the leader of the term `term` leads. */
+            /** @description An election's name. The condition is met if the current leader's term equals `term`. */
             election?: null | string;
             /**
              * Format: int64
-             * @description With `election`: the term.
+             * @description With `election`: the expected term.
              */
             term?: null | number;
         };
-        /** @description One operation: exactly one of the members. Each takes what its own endpoint takes, and the name that the path has there. */
+        /** @description One operation in a transaction. Set exactly one field. Each operation takes the body of the corresponding endpoint, plus the resource's name. */
         TransactionOperationRequest: {
-            /** @description Adds to a counter. */
+            /** @description Increments a counter. */
             increment?: null | components["schemas"]["IncrementOperation"];
-            /** @description Sets a counter. */
+            /** @description Sets a counter's value. */
             setCounter?: null | components["schemas"]["SetCounterOperation"];
-            /** @description Puts messages into a queue. */
+            /** @description Enqueues one or more messages. */
             enqueue?: null | components["schemas"]["EnqueueOperation"];
-            /** @description Acknowledges messages; refused unless all of the leases are still held. */
+            /** @description Acknowledges messages. The transaction fails if any of the leases has ended. */
             ack?: null | components["schemas"]["AckOperation"];
             /** @description Sets a configuration key to a JSON value. */
             putConfig?: null | components["schemas"]["PutConfigOperation"];
-            /** @description Removes a configuration key. */
+            /** @description Deletes a configuration key. */
             deleteConfig?: null | components["schemas"]["DeleteConfigOperation"];
-            /** @description Ends a lease; refused unless it is still held. */
+            /** @description Releases a lease. The transaction fails if the lease has ended. */
             release?: null | components["schemas"]["ReleaseRequest"];
-            /** @description Passes a fence. */
+            /** @description Checks a fencing token against a fence. The transaction fails if the token is stale. */
             pass?: null | components["schemas"]["PassOperation"];
-            /** @description Reads a state as it is at this place; what does not exist is null. */
+            /** @description Reads a resource, including the effects of the preceding operations. The result is null if the resource does not exist. */
             read?: null | components["schemas"]["ReadOperation"];
         };
-        /** @description What a transaction did. */
+        /** @description The result of a transaction. */
         TransactionReply: {
-            /** @description Whether all conditions held: `then` was done, and not `else`. */
+            /** @description True if all conditions were met and `then` was applied; false if `else` was applied. */
             succeeded: boolean;
-            /** @description For each operation what its own endpoint answers; null where that answers without a body, and for what does not exist. */
+            /** @description One result per applied operation, in the format of the corresponding endpoint's response. A result is null if that endpoint returns no body, or if a read found nothing. */
             results: unknown[];
         };
-        /** @description What to do at once, and on what conditions. */
+        /** @description A list of conditions, and the operations to apply atomically depending on whether they are met. */
         TransactionRequest: {
-            /** @description `then` is done if all of these hold; without any, it is done in any case. */
+            /** @description The conditions. `then` is applied if all are met or the list is empty. */
             if?: null | components["schemas"]["TransactionConditionRequest"][];
-            /** @description What to do then, in this order, each operation on what those before it left. */
+            /** @description The operations to apply if all conditions are met. They run in order, and each sees the effects of the preceding ones. */
             then: components["schemas"]["TransactionOperationRequest"][];
-            /** @description What to do if one of the conditions does not hold; nothing if left out. */
+            /** @description The operations to apply if any condition is not met. */
             else?: null | components["schemas"]["TransactionOperationRequest"][];
         };
-        /** @description The caller is unknown. */
+        /** @description Authentication is required. */
         UnauthenticatedProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "unauthenticated";
         };
-        /** @description The body is not in a form that is taken here. */
+        /** @description A resource whose stored data cannot be read, because another program or a newer version wrote it. DELETE discards it. */
+        UnreadableReply: {
+            /** @description The name of the resource. */
+            name: string;
+            /** @description What is wrong, and how to fix it. */
+            error: string;
+        };
+        /** @description Unsupported media type. */
         UnsupportedMediaTypeProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "unsupported-media-type";
         };
-        /** @description Whether a hold is valid. */
+        /** @description The result of a verify request. */
         VerifyReply: {
-            /** @description Whether it was at a moment between the request and this answer. */
+            /** @description Whether the token or lease belonged to a holder of the lock when the request was processed. */
             valid: boolean;
         };
-        /** @description Whose hold on the lock to verify: by the one or the other member, but not both. */
+        /** @description A request to check whether a lease still holds a lock. Send exactly one of `fencingToken` and `leaseId`. */
         VerifyRequest: {
             /**
              * Format: int64
-             * @description A fencing token; not together with `leaseId`. Holders that share the lock may have the same one.
+             * @description The fencing token to check. Several shared holders can have the same token.
              */
             fencingToken?: null | number;
-            /** @description A lease's secret; not together with `fencingToken`. */
+            /** @description The lease id to check. */
             leaseId?: null | string;
         };
-        /** @description One owner waits for another one. */
+        /** @description An edge of the wait-for graph: one owner is waiting for another. */
         WaitReply: {
-            /** @description What they wait for. */
+            /** @description The name of the lock that the waiter wants. */
             lock: string;
-            /** @description Who waits, as that caller named itself. */
+            /** @description The owner that is waiting. */
             waiter: string;
-            /** @description Who must go first, as that caller named itself. */
+            /** @description The owner that blocks the waiter. */
             blocker: string;
-            /** @description Whether that one holds the lock; otherwise they stand before the waiter in the queue. */
+            /** @description True if the blocker holds the lock; false if it is ahead of the waiter in the queue. */
             holds: boolean;
             /**
              * Format: int64
-             * @description About how long the waiter has been waiting.
+             * @description The approximate time that the waiter has been waiting, in milliseconds.
              */
             waitingMs: number;
         };
-        /** @description A waiter for a lock. */
+        /** @description A client that is waiting for a lock. */
         WaiterReply: {
             /**
              * Format: int32
-             * @description Its place in the queue, from 1.
+             * @description The waiter's queue position, starting at 1.
              */
             position: number;
-            /** @description Who waits, as that caller named itself. */
+            /** @description The `owner` that the waiter sent, or its IP address. */
             owner: string;
-            /** @description Exclusive or shared. */
+            /** @description The requested mode: `exclusive` or `shared`. */
             mode: components["schemas"]["LockMode"];
             /**
              * Format: int64
-             * @description About how long it has been waiting.
+             * @description The approximate time that the waiter has been waiting, in milliseconds.
              */
             waitingMs: number;
         };
         /** @description A barrier in a list. */
         WaitingBarrierReply: {
-            /** @description The barrier. */
+            /** @description The barrier's name. */
             name: string;
             /**
              * Format: int64
-             * @description How many the participants wait for.
+             * @description The number of participants needed to open the barrier.
              */
             parties: number;
-            /** @description The names of the first 100 who are there, in the order of their arrival. */
+            /** @description The names of the first 100 waiting participants, in arrival order. */
             arrived: string[];
         };
-        /** @description Who waits for whom. */
+        /** @description The wait-for graph of the locks, and the deadlocks in it. */
         WaitsReply: {
-            /** @description Who waits for what, and on whom that depends; by the names of the locks, and in the order of their queues. At most some 10,000. */
+            /** @description The edges of the graph, sorted by lock name and queue position. At most about 10,000 are returned. */
             items: components["schemas"]["WaitReply"][];
-            /** @description Owners who wait for each other, so that none of them goes on: each deadlock with its first owner at the end again. */
+            /** @description The deadlocks. Each is a cycle of owners that starts and ends with the same owner. */
             deadlocks: string[][];
-            /** @description Whether there was more than one answer has. */
+            /** @description Whether the graph was too large to return in full. */
             truncated: boolean;
         };
-        /** @description The name is in use for something else. */
+        /** @description The stored data cannot be read. */
         WrongKindProblem: components["schemas"]["Problem"] & {
             /** @constant */
             code: "wrong-kind";
@@ -4273,17 +4361,28 @@ export interface components {
             sessionId: null | string;
             /**
              * Format: int64
-             * @description The timeout that the servers granted; null before the first connection.
+             * @description The session timeout negotiated with ZooKeeper, in milliseconds; null before the first connection.
              */
             sessionTimeoutMs: null | number;
-            /** @description The server in use; `inside` if the service keeps its state itself; null while there is none. */
+            /** @description The server in use; `embedded` for the embedded store; null while there is none. */
             server: null | string;
-            /** @description The configured servers; none if the service keeps its state itself. */
+            /** @description The configured ZooKeeper servers. Empty if the instance uses the embedded store. */
             ensemble: string[];
         };
     };
     responses: {
-        /** @description forbidden: The caller may not do this; forbidden-host: The service has another name; forbidden-origin: Pages of this site may not ask. */
+        /** @description lock-held: The lock is held; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        "lock-held-or-idempotency-in-progress-or-wrong-kind": {
+            headers: {
+                /** @description The suggested delay before a retry, in seconds. */
+                "Retry-After"?: number;
+                [name: string]: unknown;
+            };
+            content: {
+                "application/problem+json": components["schemas"]["LockHeldProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
+            };
+        };
+        /** @description forbidden: Permission denied; forbidden-host: The host name is not allowed; forbidden-origin: The origin is not allowed. */
         "forbidden-or-forbidden-host-or-forbidden-origin": {
             headers: {
                 [name: string]: unknown;
@@ -4292,75 +4391,26 @@ export interface components {
                 "application/problem+json": components["schemas"]["ForbiddenProblem"] | components["schemas"]["ForbiddenHostProblem"] | components["schemas"]["ForbiddenOriginProblem"];
             };
         };
-        /** @description quota-exceeded: The quota is used up. */
-        "quota-exceeded": {
-            headers: {
-                /** @description Seconds after which trying again may make sense. */
-                "Retry-After"?: number;
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["QuotaExceededProblem"];
-            };
-        };
-        /** @description store-unavailable: ZooKeeper is not available; draining: The instance is shutting down. */
-        "store-unavailable-or-draining": {
-            headers: {
-                /** @description Seconds after which trying again may make sense. */
-                "Retry-After"?: number;
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["StoreUnavailableProblem"] | components["schemas"]["DrainingProblem"];
-            };
-        };
-        /** @description invalid-request: The request is malformed or out of range. */
-        "invalid-request": {
-            headers: {
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["InvalidRequestProblem"];
-            };
-        };
-        /** @description unauthenticated: The caller is unknown. */
-        unauthenticated: {
-            headers: {
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["UnauthenticatedProblem"];
-            };
-        };
-        /** @description internal-error: The service failed. */
-        "internal-error": {
-            headers: {
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["InternalErrorProblem"];
-            };
-        };
-        /** @description lock-held: The lock is held; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
-        "lock-held-or-idempotency-in-progress-or-wrong-kind": {
-            headers: {
-                /** @description Seconds after which trying again may make sense. */
-                "Retry-After"?: number;
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["LockHeldProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
-            };
-        };
-        /** @description quota-exceeded: The quota is used up; too-many-waiters: Too many waiters. */
+        /** @description quota-exceeded: Quota exceeded; too-many-waiters: Too many waiters. */
         "quota-exceeded-or-too-many-waiters": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
             content: {
                 "application/problem+json": components["schemas"]["QuotaExceededProblem"] | components["schemas"]["TooManyWaitersProblem"];
+            };
+        };
+        /** @description store-unavailable: ZooKeeper is not available; draining: The instance is shutting down. */
+        "store-unavailable-or-draining": {
+            headers: {
+                /** @description The suggested delay before a retry, in seconds. */
+                "Retry-After"?: number;
+                [name: string]: unknown;
+            };
+            content: {
+                "application/problem+json": components["schemas"]["StoreUnavailableProblem"] | components["schemas"]["DrainingProblem"];
             };
         };
         /** @description lease-lost: The lease is lost. */
@@ -4381,7 +4431,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["TooLargeProblem"];
             };
         };
-        /** @description unsupported-media-type: The body is not in a form that is taken here. */
+        /** @description unsupported-media-type: Unsupported media type. */
         "unsupported-media-type": {
             headers: {
                 [name: string]: unknown;
@@ -4399,7 +4449,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["OutcomeUnknownProblem"];
             };
         };
-        /** @description idempotency-mismatch: The key was used for another request. */
+        /** @description idempotency-mismatch: The idempotency key was used for a different request. */
         "idempotency-mismatch": {
             headers: {
                 [name: string]: unknown;
@@ -4408,10 +4458,48 @@ export interface components {
                 "application/problem+json": components["schemas"]["IdempotencyMismatchProblem"];
             };
         };
-        /** @description idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description invalid-request: The request is malformed or out of range. */
+        "invalid-request": {
+            headers: {
+                [name: string]: unknown;
+            };
+            content: {
+                "application/problem+json": components["schemas"]["InvalidRequestProblem"];
+            };
+        };
+        /** @description unauthenticated: Authentication is required. */
+        unauthenticated: {
+            headers: {
+                [name: string]: unknown;
+            };
+            content: {
+                "application/problem+json": components["schemas"]["UnauthenticatedProblem"];
+            };
+        };
+        /** @description internal-error: Internal server error. */
+        "internal-error": {
+            headers: {
+                [name: string]: unknown;
+            };
+            content: {
+                "application/problem+json": components["schemas"]["InternalErrorProblem"];
+            };
+        };
+        /** @description quota-exceeded: Quota exceeded. */
+        "quota-exceeded": {
+            headers: {
+                /** @description The suggested delay before a retry, in seconds. */
+                "Retry-After"?: number;
+                [name: string]: unknown;
+            };
+            content: {
+                "application/problem+json": components["schemas"]["QuotaExceededProblem"];
+            };
+        };
+        /** @description idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4419,10 +4507,32 @@ export interface components {
                 "application/problem+json": components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description lock-held: The lock is held; conversion-conflict: Another holder wants the lock alone; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description counter-out-of-range: The counter is out of range; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        "counter-out-of-range-or-idempotency-in-progress-or-wrong-kind": {
+            headers: {
+                /** @description The suggested delay before a retry, in seconds. */
+                "Retry-After"?: number;
+                [name: string]: unknown;
+            };
+            content: {
+                "application/problem+json": components["schemas"]["CounterOutOfRangeProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
+            };
+        };
+        /** @description queue-full: The queue is full; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
+        "queue-full-or-idempotency-in-progress-or-wrong-kind": {
+            headers: {
+                /** @description The suggested delay before a retry, in seconds. */
+                "Retry-After"?: number;
+                [name: string]: unknown;
+            };
+            content: {
+                "application/problem+json": components["schemas"]["QueueFullProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
+            };
+        };
+        /** @description lock-held: The lock is held; conversion-conflict: Another holder is upgrading the lock; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "lock-held-or-conversion-conflict-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4430,7 +4540,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["LockHeldProblem"] | components["schemas"]["ConversionConflictProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description wrong-kind: The name is in use for something else. */
+        /** @description wrong-kind: The stored data cannot be read. */
         "wrong-kind": {
             headers: {
                 [name: string]: unknown;
@@ -4439,10 +4549,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description not-elected: The candidate was not elected; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description not-elected: The candidate was not elected; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "not-elected-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4450,7 +4560,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["NotElectedProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description precondition-failed: The precondition does not hold. */
+        /** @description precondition-failed: Precondition failed. */
         "precondition-failed": {
             headers: {
                 [name: string]: unknown;
@@ -4459,7 +4569,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["PreconditionFailedProblem"];
             };
         };
-        /** @description not-found: There is nothing here. */
+        /** @description not-found: Not found. */
         "not-found": {
             headers: {
                 [name: string]: unknown;
@@ -4468,10 +4578,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["NotFoundProblem"];
             };
         };
-        /** @description in-use: Somebody uses it; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description in-use: The semaphore is in use; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "in-use-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4479,10 +4589,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["InUseProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description no-permits: There are not enough free permits; limit-mismatch: Others use another limit; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description no-permits: There are not enough free permits; limit-mismatch: The limit differs from the one in effect; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "no-permits-or-limit-mismatch-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4490,10 +4600,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["NoPermitsProblem"] | components["schemas"]["LimitMismatchProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description group-full: The group is full; name-taken: The name is another principal's; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description group-full: The group is full; name-taken: The name is used by another principal; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "group-full-or-name-taken-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4501,10 +4611,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["GroupFullProblem"] | components["schemas"]["NameTakenProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description limit-mismatch: Others use another limit; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description limit-mismatch: The limit differs from the one in effect; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "limit-mismatch-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4512,10 +4622,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["LimitMismatchProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description too-few-members: There are too few members; wrong-kind: The name is in use for something else. */
+        /** @description too-few-members: There are too few members; wrong-kind: The stored data cannot be read. */
         "too-few-members-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4523,18 +4633,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["TooFewMembersProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description counter-out-of-range: The counter is out of range; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
-        "counter-out-of-range-or-idempotency-in-progress-or-wrong-kind": {
-            headers: {
-                /** @description Seconds after which trying again may make sense. */
-                "Retry-After"?: number;
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["CounterOutOfRangeProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
-            };
-        };
-        /** @description counter-out-of-range: The counter is out of range; wrong-kind: The name is in use for something else. */
+        /** @description counter-out-of-range: The counter is out of range; wrong-kind: The stored data cannot be read. */
         "counter-out-of-range-or-wrong-kind": {
             headers: {
                 [name: string]: unknown;
@@ -4543,10 +4642,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["CounterOutOfRangeProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description barrier-incomplete: Not all participants came in time; limit-mismatch: Others use another limit; name-taken: The name is another principal's; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description barrier-incomplete: Not all participants arrived in time; limit-mismatch: The limit differs from the one in effect; name-taken: The name is used by another principal; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "barrier-incomplete-or-limit-mismatch-or-name-taken-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4554,10 +4653,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["BarrierIncompleteProblem"] | components["schemas"]["LimitMismatchProblem"] | components["schemas"]["NameTakenProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description not-loaded: The value is not there yet; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description not-loaded: The value is still being computed; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "not-loaded-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4565,10 +4664,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["NotLoadedProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description rate-limited: Too much at once; quota-exceeded: The quota is used up; too-many-waiters: Too many waiters. */
+        /** @description rate-limited: Rate limit exceeded; quota-exceeded: Quota exceeded; too-many-waiters: Too many waiters. */
         "rate-limited-or-quota-exceeded-or-too-many-waiters": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4576,10 +4675,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["RateLimitedProblem"] | components["schemas"]["QuotaExceededProblem"] | components["schemas"]["TooManyWaitersProblem"];
             };
         };
-        /** @description stale-token: The fencing token is too old; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description stale-token: The fencing token is stale; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "stale-token-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4587,18 +4686,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["StaleTokenProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description queue-full: The queue is full; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
-        "queue-full-or-idempotency-in-progress-or-wrong-kind": {
-            headers: {
-                /** @description Seconds after which trying again may make sense. */
-                "Retry-After"?: number;
-                [name: string]: unknown;
-            };
-            content: {
-                "application/problem+json": components["schemas"]["QueueFullProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
-            };
-        };
-        /** @description message-not-found: There is no such message. */
+        /** @description message-not-found: The message was not found. */
         "message-not-found": {
             headers: {
                 [name: string]: unknown;
@@ -4607,10 +4695,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["MessageNotFoundProblem"];
             };
         };
-        /** @description message-leased: A consumer has the message; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description message-leased: The message is leased; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "message-leased-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4618,10 +4706,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["MessageLeasedProblem"] | components["schemas"]["IdempotencyInProgressProblem"] | components["schemas"]["WrongKindProblem"];
             };
         };
-        /** @description counter-out-of-range: The counter is out of range; stale-token: The fencing token is too old; queue-full: The queue is full; idempotency-in-progress: The first request with this key is still being served; wrong-kind: The name is in use for something else. */
+        /** @description counter-out-of-range: The counter is out of range; stale-token: The fencing token is stale; queue-full: The queue is full; idempotency-in-progress: A request with this idempotency key is in progress; wrong-kind: The stored data cannot be read. */
         "counter-out-of-range-or-stale-token-or-queue-full-or-idempotency-in-progress-or-wrong-kind": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4632,7 +4720,7 @@ export interface components {
         /** @description state-locked: The state is locked. */
         "state-locked": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4640,10 +4728,10 @@ export interface components {
                 "application/problem+json": components["schemas"]["StateLockedProblem"];
             };
         };
-        /** @description store-unavailable: ZooKeeper is not available; draining: The instance is shutting down; idempotency-in-progress: The first request with this key is still being served. */
+        /** @description store-unavailable: ZooKeeper is not available; draining: The instance is shutting down; idempotency-in-progress: A request with this idempotency key is in progress. */
         "store-unavailable-or-draining-or-idempotency-in-progress": {
             headers: {
-                /** @description Seconds after which trying again may make sense. */
+                /** @description The suggested delay before a retry, in seconds. */
                 "Retry-After"?: number;
                 [name: string]: unknown;
             };
@@ -4651,7 +4739,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["StoreUnavailableProblem"] | components["schemas"]["DrainingProblem"] | components["schemas"]["IdempotencyInProgressProblem"];
             };
         };
-        /** @description forbidden-host: The service has another name. */
+        /** @description forbidden-host: The host name is not allowed. */
         "forbidden-host": {
             headers: {
                 [name: string]: unknown;
@@ -4668,16 +4756,468 @@ export interface components {
 }
 export type $defs = Record<string, never>;
 export interface operations {
+    acquireLock: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
+                "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
+            };
+            path: {
+                /**
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
+                 * @example report
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                /**
+                 * @example {
+                 *       "ttlMs": 600000,
+                 *       "waitMs": 0,
+                 *       "mode": "exclusive",
+                 *       "owner": "billing-7",
+                 *       "metadata": {
+                 *         "job": "42"
+                 *       }
+                 *     }
+                 */
+                "application/json": components["schemas"]["AcquireRequest"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
+                    "Idempotency-Replayed"?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "report",
+                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "fencingToken": 4294967338,
+                     *       "mode": "exclusive",
+                     *       "owner": "billing-7",
+                     *       "ttlMs": 600000,
+                     *       "waitedMs": 0,
+                     *       "acquiredAt": "2026-01-31T09:15:00.000Z",
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
+                     *     }
+                     */
+                    "application/json": components["schemas"]["LeaseReply"];
+                };
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            409: components["responses"]["lock-held-or-idempotency-in-progress-or-wrong-kind"];
+            410: components["responses"]["lease-lost"];
+            413: components["responses"]["too-large"];
+            415: components["responses"]["unsupported-media-type"];
+            422: components["responses"]["idempotency-mismatch"];
+            429: components["responses"]["quota-exceeded-or-too-many-waiters"];
+            500: components["responses"]["internal-error"];
+            503: components["responses"]["store-unavailable-or-draining"];
+            504: components["responses"]["outcome-unknown"];
+        };
+    };
+    renewLock: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
+                "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
+            };
+            path: {
+                /**
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
+                 * @example report
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "leaseId": "YOUR_LEASE_ID",
+                 *       "ttlMs": 600000
+                 *     }
+                 */
+                "application/json": components["schemas"]["RenewRequest"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
+                    "Idempotency-Replayed"?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "report",
+                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                     *       "fencingToken": 4294967338,
+                     *       "mode": "exclusive",
+                     *       "owner": "billing-7",
+                     *       "ttlMs": 600000,
+                     *       "waitedMs": 0,
+                     *       "acquiredAt": "2026-01-31T09:15:00.000Z",
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
+                     *     }
+                     */
+                    "application/json": components["schemas"]["LeaseReply"];
+                };
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            410: components["responses"]["lease-lost"];
+            413: components["responses"]["too-large"];
+            415: components["responses"]["unsupported-media-type"];
+            422: components["responses"]["idempotency-mismatch"];
+            429: components["responses"]["quota-exceeded"];
+            500: components["responses"]["internal-error"];
+            503: components["responses"]["store-unavailable-or-draining"];
+            504: components["responses"]["outcome-unknown"];
+        };
+    };
+    releaseLock: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
+                "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
+            };
+            path: {
+                /**
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
+                 * @example report
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "leaseId": "YOUR_LEASE_ID"
+                 *     }
+                 */
+                "application/json": components["schemas"]["ReleaseLockRequest"];
+            };
+        };
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
+                    "Idempotency-Replayed"?: string;
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            410: components["responses"]["lease-lost"];
+            413: components["responses"]["too-large"];
+            415: components["responses"]["unsupported-media-type"];
+            422: components["responses"]["idempotency-mismatch"];
+            429: components["responses"]["quota-exceeded"];
+            500: components["responses"]["internal-error"];
+            503: components["responses"]["store-unavailable-or-draining"];
+            504: components["responses"]["outcome-unknown"];
+        };
+    };
+    incrementCounter: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
+                "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
+            };
+            path: {
+                /**
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
+                 * @example invoices
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                /**
+                 * @example {
+                 *       "by": 1,
+                 *       "min": 0,
+                 *       "max": 1000000,
+                 *       "initial": 0
+                 *     }
+                 */
+                "application/json": components["schemas"]["IncrementRequest"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
+                    "Idempotency-Replayed"?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "invoices",
+                     *       "value": 43,
+                     *       "previous": 42
+                     *     }
+                     */
+                    "application/json": components["schemas"]["IncrementReply"];
+                };
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            409: components["responses"]["counter-out-of-range-or-idempotency-in-progress-or-wrong-kind"];
+            413: components["responses"]["too-large"];
+            415: components["responses"]["unsupported-media-type"];
+            422: components["responses"]["idempotency-mismatch"];
+            429: components["responses"]["quota-exceeded"];
+            500: components["responses"]["internal-error"];
+            503: components["responses"]["store-unavailable-or-draining"];
+            504: components["responses"]["outcome-unknown"];
+        };
+    };
+    enqueueMessages: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
+                "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
+            };
+            path: {
+                /**
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
+                 * @example mails
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "body": {
+                 *         "invoice": 1017
+                 *       },
+                 *       "priority": 5
+                 *     }
+                 */
+                "application/json": components["schemas"]["EnqueueRequest"];
+            };
+        };
+        responses: {
+            /** @description Created */
+            201: {
+                headers: {
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
+                    "Idempotency-Replayed"?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "messageId": "6d0e2c97b1f04a35-7e3a91c4-5-42"
+                     *     }
+                     */
+                    "application/json": components["schemas"]["EnqueueReply"];
+                };
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            409: components["responses"]["queue-full-or-idempotency-in-progress-or-wrong-kind"];
+            413: components["responses"]["too-large"];
+            415: components["responses"]["unsupported-media-type"];
+            422: components["responses"]["idempotency-mismatch"];
+            429: components["responses"]["quota-exceeded"];
+            500: components["responses"]["internal-error"];
+            503: components["responses"]["store-unavailable-or-draining"];
+            504: components["responses"]["outcome-unknown"];
+        };
+    };
+    dequeueMessages: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
+                "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
+            };
+            path: {
+                /**
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
+                 * @example mails
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                /**
+                 * @example {
+                 *       "max": 1,
+                 *       "waitMs": 0,
+                 *       "leaseMs": 600000,
+                 *       "owner": "mailer-2"
+                 *     }
+                 */
+                "application/json": components["schemas"]["DequeueRequest"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
+                    "Idempotency-Replayed"?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "messages": [
+                     *         {
+                     *           "messageId": "6d0e2c97b1f04a35-7e3a91c4-5-42",
+                     *           "leaseId": "c45762d307ab6fa7b4794dcc50f1ab6c-6d0e2c97b1f04a35-7e3a91c4-5-42",
+                     *           "body": {
+                     *             "invoice": 1017
+                     *           },
+                     *           "priority": 5,
+                     *           "deliveryCount": 1,
+                     *           "enqueuedAt": "2026-01-31T09:15:00.000Z",
+                     *           "leaseMs": 600000
+                     *         }
+                     *       ]
+                     *     }
+                     */
+                    "application/json": components["schemas"]["DequeueReply"];
+                };
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            413: components["responses"]["too-large"];
+            415: components["responses"]["unsupported-media-type"];
+            422: components["responses"]["idempotency-mismatch"];
+            429: components["responses"]["quota-exceeded-or-too-many-waiters"];
+            500: components["responses"]["internal-error"];
+            503: components["responses"]["store-unavailable-or-draining"];
+            504: components["responses"]["outcome-unknown"];
+        };
+    };
+    ackMessages: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
+                "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
+            };
+            path: {
+                /**
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
+                 * @example mails
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "leaseIds": [
+                 *         "YOUR_LEASE_ID"
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["AckRequest"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
+                    "Idempotency-Replayed"?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "acked": 1,
+                     *       "lost": []
+                     *     }
+                     */
+                    "application/json": components["schemas"]["AckReply"];
+                };
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            410: components["responses"]["lease-lost"];
+            413: components["responses"]["too-large"];
+            415: components["responses"]["unsupported-media-type"];
+            422: components["responses"]["idempotency-mismatch"];
+            429: components["responses"]["quota-exceeded"];
+            500: components["responses"]["internal-error"];
+            503: components["responses"]["store-unavailable-or-draining"];
+            504: components["responses"]["outcome-unknown"];
+        };
+    };
     listLocks: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
             };
             header?: never;
@@ -4728,157 +5268,18 @@ export interface operations {
             503: components["responses"]["store-unavailable-or-draining"];
         };
     };
-    acquireLock: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
-                "Idempotency-Key"?: string;
-            };
-            path: {
-                /**
-                 * @description The name. Slashes in it are written `%2F`.
-                 * @example report
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: {
-            content: {
-                /**
-                 * @example {
-                 *       "ttlMs": 30000,
-                 *       "waitMs": 0,
-                 *       "mode": "exclusive",
-                 *       "owner": "billing-7",
-                 *       "metadata": {
-                 *         "job": "42"
-                 *       }
-                 *     }
-                 */
-                "application/json": components["schemas"]["AcquireRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "name": "report",
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
-                     *       "fencingToken": 4294967338,
-                     *       "mode": "exclusive",
-                     *       "owner": "billing-7",
-                     *       "ttlMs": 30000,
-                     *       "waitedMs": 0,
-                     *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["LeaseReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["lock-held-or-idempotency-in-progress-or-wrong-kind"];
-            410: components["responses"]["lease-lost"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-too-many-waiters"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    renewLock: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
-                "Idempotency-Key"?: string;
-            };
-            path: {
-                /**
-                 * @description The name. Slashes in it are written `%2F`.
-                 * @example report
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
-                 *       "ttlMs": 30000
-                 *     }
-                 */
-                "application/json": components["schemas"]["RenewRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "name": "report",
-                     *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
-                     *       "fencingToken": 4294967338,
-                     *       "mode": "exclusive",
-                     *       "owner": "billing-7",
-                     *       "ttlMs": 30000,
-                     *       "waitedMs": 0,
-                     *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["LeaseReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            410: components["responses"]["lease-lost"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
     convertLock: {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example report
                  */
                 name: string;
@@ -4889,7 +5290,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                 *       "leaseId": "YOUR_LEASE_ID",
                  *       "mode": "shared"
                  *     }
                  */
@@ -4900,10 +5301,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -4914,10 +5313,10 @@ export interface operations {
                      *       "fencingToken": 4294967338,
                      *       "mode": "shared",
                      *       "owner": "billing-7",
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["LeaseReply"];
@@ -4937,65 +5336,13 @@ export interface operations {
             504: components["responses"]["outcome-unknown"];
         };
     };
-    releaseLock: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
-                "Idempotency-Key"?: string;
-            };
-            path: {
-                /**
-                 * @description The name. Slashes in it are written `%2F`.
-                 * @example report
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA"
-                 *     }
-                 */
-                "application/json": components["schemas"]["ReleaseLockRequest"];
-            };
-        };
-        responses: {
-            /** @description No Content */
-            204: {
-                headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            410: components["responses"]["lease-lost"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
     verifyLock: {
         parameters: {
             query?: never;
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example report
                  */
                 name: string;
@@ -5044,7 +5391,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example report
                  */
                 name: string;
@@ -5102,16 +5449,18 @@ export interface operations {
     forceReleaseLock: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example report
                  */
                 name: string;
@@ -5123,10 +5472,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -5146,12 +5493,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `id` of the last event of an earlier stream. */
+                /** @description The `id` of the last event that you received, to resume an earlier stream. */
                 "Last-Event-ID"?: string;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example report
                  */
                 name: string;
@@ -5160,7 +5507,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Events as they happen. The answer has no end while any can happen: read it as it comes. */
+            /** @description A stream of server-sent events. The response stays open, so read it incrementally. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5245,8 +5592,10 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path?: never;
             cookie?: never;
@@ -5256,10 +5605,9 @@ export interface operations {
                 /**
                  * @example {
                  *       "leaseIds": [
-                 *         "tNRVu0LiKB2FjTlGmqxuYAAAAAAC.scheduler",
-                 *         "tNRVu0LiKB2FjTlGmqxuYAAAAAAA.report"
+                 *         "YOUR_LEASE_ID"
                  *       ],
-                 *       "ttlMs": 30000
+                 *       "ttlMs": 600000
                  *     }
                  */
                 "application/json": components["schemas"]["RenewLeasesRequest"];
@@ -5269,10 +5617,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5281,8 +5627,8 @@ export interface operations {
                      *       "renewed": [
                      *         {
                      *           "leaseId": "tNRVu0LiKB2FjTlGmqxuYAAAAAAC.scheduler",
-                     *           "ttlMs": 30000,
-                     *           "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *           "ttlMs": 600000,
+                     *           "expiresAt": "2026-01-31T09:25:00.000Z"
                      *         }
                      *       ],
                      *       "lost": [
@@ -5310,8 +5656,10 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path?: never;
             cookie?: never;
@@ -5321,8 +5669,7 @@ export interface operations {
                 /**
                  * @example {
                  *       "leaseIds": [
-                 *         "tNRVu0LiKB2FjTlGmqxuYAAAAAAC.scheduler",
-                 *         "tNRVu0LiKB2FjTlGmqxuYAAAAAAA.report"
+                 *         "YOUR_LEASE_ID"
                  *       ]
                  *     }
                  */
@@ -5333,10 +5680,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5364,11 +5709,11 @@ export interface operations {
             504: components["responses"]["outcome-unknown"];
         };
     };
-    listenToBrokenLeases: {
+    listenToRevokedLeases: {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `id` of the last event of an earlier stream. */
+                /** @description The `id` of the last event that you received, to resume an earlier stream. */
                 "Last-Event-ID"?: string;
             };
             path?: never;
@@ -5376,14 +5721,14 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Events as they happen. The answer has no end while any can happen: read it as it comes. */
+            /** @description A stream of server-sent events. The response stays open, so read it incrementally. */
             200: {
                 headers: {
                     [name: string]: unknown;
                 };
                 content: {
                     /**
-                     * @example event: broken
+                     * @example event: revoked
                      *     id: 5f0c1a7e90b2-19
                      *     data: {"fencingToken":4294967338}
                      */
@@ -5404,8 +5749,8 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The secret from the answer to acquire.
-                 * @example tNRVu0LiKB2FjTlGmqxuYA
+                 * @description The lease id that was returned when the lease was granted.
+                 * @example YOUR_LEASE_ID
                  */
                 leaseId: string;
             };
@@ -5429,7 +5774,7 @@ export interface operations {
                      *       "mode": "exclusive",
                      *       "fencingToken": 4294967338,
                      *       "remainingMs": 21500,
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
                      *       "metadata": {
                      *         "job": "42"
@@ -5455,8 +5800,8 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The secret from the answer to acquire.
-                 * @example tNRVu0LiKB2FjTlGmqxuYA
+                 * @description The lease id that was returned when the lease was granted.
+                 * @example YOUR_LEASE_ID
                  */
                 leaseId: string;
             };
@@ -5464,7 +5809,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Events as they happen. The answer has no end while any can happen: read it as it comes. */
+            /** @description A stream of server-sent events. The response stays open, so read it incrementally. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5492,8 +5837,10 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path?: never;
             cookie?: never;
@@ -5512,7 +5859,7 @@ export interface operations {
                  *           "mode": "exclusive"
                  *         }
                  *       ],
-                 *       "ttlMs": 30000,
+                 *       "ttlMs": 600000,
                  *       "waitMs": 0,
                  *       "owner": "billing-7",
                  *       "metadata": {
@@ -5527,10 +5874,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5551,10 +5896,10 @@ export interface operations {
                      *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA.accounts:17",
                      *       "fencingToken": 4294967338,
                      *       "owner": "billing-7",
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["MultiLeaseReply"];
@@ -5578,8 +5923,10 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path?: never;
             cookie?: never;
@@ -5588,8 +5935,8 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA.accounts:17",
-                 *       "ttlMs": 30000
+                 *       "leaseId": "YOUR_LEASE_ID",
+                 *       "ttlMs": 600000
                  *     }
                  */
                 "application/json": components["schemas"]["RenewRequest"];
@@ -5599,10 +5946,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5623,10 +5968,10 @@ export interface operations {
                      *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA.accounts:17",
                      *       "fencingToken": 4294967338,
                      *       "owner": "billing-7",
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["MultiLeaseReply"];
@@ -5650,8 +5995,10 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path?: never;
             cookie?: never;
@@ -5660,7 +6007,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA.accounts:17"
+                 *       "leaseId": "YOUR_LEASE_ID"
                  *     }
                  */
                 "application/json": components["schemas"]["ReleaseRequest"];
@@ -5670,10 +6017,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -5696,12 +6041,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example scheduler
                  */
                 name: string;
@@ -5716,7 +6063,7 @@ export interface operations {
                  *       "value": {
                  *         "address": "10.0.0.3:7000"
                  *       },
-                 *       "ttlMs": 30000,
+                 *       "ttlMs": 600000,
                  *       "waitMs": 0
                  *     }
                  */
@@ -5727,10 +6074,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5744,10 +6089,10 @@ export interface operations {
                      *       "term": 4294967338,
                      *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
                      *       "fencingToken": 4294967338,
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["LeadershipReply"];
@@ -5771,12 +6116,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example scheduler
                  */
                 name: string;
@@ -5787,8 +6134,8 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
-                 *       "ttlMs": 30000
+                 *       "leaseId": "YOUR_LEASE_ID",
+                 *       "ttlMs": 600000
                  *     }
                  */
                 "application/json": components["schemas"]["RenewRequest"];
@@ -5798,10 +6145,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5815,10 +6160,10 @@ export interface operations {
                      *       "term": 4294967338,
                      *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
                      *       "fencingToken": 4294967338,
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["LeadershipReply"];
@@ -5842,12 +6187,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example scheduler
                  */
                 name: string;
@@ -5858,7 +6205,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                 *       "leaseId": "YOUR_LEASE_ID",
                  *       "value": {
                  *         "address": "10.0.0.3:7001"
                  *       }
@@ -5871,10 +6218,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5888,10 +6233,10 @@ export interface operations {
                      *       "term": 4294967338,
                      *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
                      *       "fencingToken": 4294967338,
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["LeadershipReply"];
@@ -5915,12 +6260,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example scheduler
                  */
                 name: string;
@@ -5931,7 +6278,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                 *       "leaseId": "YOUR_LEASE_ID",
                  *       "successor": "node-5"
                  *     }
                  */
@@ -5942,10 +6289,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -5967,7 +6312,7 @@ export interface operations {
     getElection: {
         parameters: {
             query?: {
-                /** @description Wait for a leader of a later term than this. */
+                /** @description Wait for a leader whose term is greater than this one. */
                 after?: number;
                 /** @description How long to wait for a leader, in milliseconds. */
                 waitMs?: number;
@@ -5975,7 +6320,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example scheduler
                  */
                 name: string;
@@ -6022,16 +6367,18 @@ export interface operations {
     deposeLeader: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example scheduler
                  */
                 name: string;
@@ -6043,10 +6390,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -6065,13 +6410,13 @@ export interface operations {
     listElections: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
             };
             header?: never;
@@ -6123,12 +6468,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `id` of the last event of an earlier stream. */
+                /** @description The `id` of the last event that you received, to resume an earlier stream. */
                 "Last-Event-ID"?: string;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example scheduler
                  */
                 name: string;
@@ -6137,7 +6482,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Events as they happen. The answer has no end while any can happen: read it as it comes. */
+            /** @description A stream of server-sent events. The response stays open, so read it incrementally. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6168,12 +6513,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The entity tags of what you have already. */
+                /** @description The `ETag` of the version that you already have. If it is still current, the response is 304. */
                 "If-None-Match"?: string;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example licences
                  */
                 name: string;
@@ -6185,7 +6530,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The version, as a strong entity tag. */
+                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
                     ETag?: string;
                     [name: string]: unknown;
                 };
@@ -6221,6 +6566,13 @@ export interface operations {
                     "application/json": components["schemas"]["SemaphoreReply"];
                 };
             };
+            /** @description Not Modified */
+            304: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
@@ -6234,20 +6586,22 @@ export interface operations {
     setSemaphore: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description `*`, or entity tags of which the present one must be one. */
+                /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
                 "If-Match"?: string;
-                /** @description `*`: there must be nothing yet. */
+                /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: "*";
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example licences
                  */
                 name: string;
@@ -6268,12 +6622,10 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The version, as a strong entity tag. */
+                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
                     ETag?: string;
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6325,22 +6677,24 @@ export interface operations {
     removeSemaphore: {
         parameters: {
             query?: {
-                /** @description Also while somebody has it. */
+                /** @description Delete even if there are active leases. */
                 force?: boolean;
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description `*`, or entity tags of which the present one must be one. */
+                /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
                 "If-Match"?: string;
-                /** @description `*`: there must be nothing yet. */
+                /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: "*";
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example licences
                  */
                 name: string;
@@ -6352,10 +6706,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -6377,12 +6729,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example licences
                  */
                 name: string;
@@ -6395,7 +6749,7 @@ export interface operations {
                  * @example {
                  *       "permits": 2,
                  *       "limit": 5,
-                 *       "ttlMs": 30000,
+                 *       "ttlMs": 600000,
                  *       "waitMs": 0,
                  *       "owner": "billing-7",
                  *       "metadata": {
@@ -6410,10 +6764,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6424,10 +6776,10 @@ export interface operations {
                      *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
                      *       "fencingToken": 4294967338,
                      *       "owner": "billing-7",
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["PermitLeaseReply"];
@@ -6452,12 +6804,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example licences
                  */
                 name: string;
@@ -6468,8 +6822,8 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
-                 *       "ttlMs": 30000
+                 *       "leaseId": "YOUR_LEASE_ID",
+                 *       "ttlMs": 600000
                  *     }
                  */
                 "application/json": components["schemas"]["RenewRequest"];
@@ -6479,10 +6833,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6493,10 +6845,10 @@ export interface operations {
                      *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
                      *       "fencingToken": 4294967338,
                      *       "owner": "billing-7",
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["PermitLeaseReply"];
@@ -6520,12 +6872,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example licences
                  */
                 name: string;
@@ -6536,7 +6890,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA"
+                 *       "leaseId": "YOUR_LEASE_ID"
                  *     }
                  */
                 "application/json": components["schemas"]["ReleaseRequest"];
@@ -6546,10 +6900,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -6571,13 +6923,13 @@ export interface operations {
     listSemaphores: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
             };
             header?: never;
@@ -6640,12 +6992,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `id` of the last event of an earlier stream. */
+                /** @description The `id` of the last event that you received, to resume an earlier stream. */
                 "Last-Event-ID"?: string;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example licences
                  */
                 name: string;
@@ -6654,7 +7006,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Events as they happen. The answer has no end while any can happen: read it as it comes. */
+            /** @description A stream of server-sent events. The response stays open, so read it incrementally. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6685,12 +7037,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example workers
                  */
                 name: string;
@@ -6706,7 +7060,7 @@ export interface operations {
                  *         "address": "10.0.0.3:7000"
                  *       },
                  *       "weight": 1,
-                 *       "ttlMs": 30000
+                 *       "ttlMs": 600000
                  *     }
                  */
                 "application/json": components["schemas"]["JoinRequest"];
@@ -6716,10 +7070,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6730,10 +7082,10 @@ export interface operations {
                      *       "generation": 8589934677,
                      *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
                      *       "fencingToken": 4294967338,
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["MemberLeaseReply"];
@@ -6757,12 +7109,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example workers
                  */
                 name: string;
@@ -6773,8 +7127,8 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
-                 *       "ttlMs": 30000,
+                 *       "leaseId": "YOUR_LEASE_ID",
+                 *       "ttlMs": 600000,
                  *       "data": {
                  *         "address": "10.0.0.3:7001"
                  *       }
@@ -6787,10 +7141,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6801,10 +7153,10 @@ export interface operations {
                      *       "generation": 8589934677,
                      *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
                      *       "fencingToken": 4294967338,
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["MemberLeaseReply"];
@@ -6828,12 +7180,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example workers
                  */
                 name: string;
@@ -6844,7 +7198,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA"
+                 *       "leaseId": "YOUR_LEASE_ID"
                  *     }
                  */
                 "application/json": components["schemas"]["ReleaseRequest"];
@@ -6854,10 +7208,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -6880,12 +7232,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example workers
                  */
                 name: string;
@@ -6896,7 +7250,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                 *       "leaseId": "YOUR_LEASE_ID",
                  *       "partitions": 64,
                  *       "released": [
                  *         {
@@ -6915,10 +7269,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6961,17 +7313,17 @@ export interface operations {
     getGroup: {
         parameters: {
             query?: {
-                /** @description Answer once there are so many members. */
+                /** @description Wait until the group has at least this many members. */
                 members?: number;
-                /** @description Answer once something has changed since this generation. */
+                /** @description Wait until the group has changed since this generation. */
                 after?: number;
-                /** @description How long to wait for that, in milliseconds. */
+                /** @description How long to wait for `members` and `after`, in milliseconds. */
                 waitMs?: number;
             };
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example workers
                  */
                 name: string;
@@ -7017,22 +7369,24 @@ export interface operations {
     };
     removeMember: {
         parameters: {
-            query?: {
+            query: {
                 /**
-                 * @description The member. Required.
+                 * @description The member to remove.
                  * @example worker-3
                  */
-                member?: string;
-                /** @description Why, for the log. */
+                member: string;
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example workers
                  */
                 name: string;
@@ -7044,10 +7398,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -7067,13 +7419,13 @@ export interface operations {
     listGroups: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
             };
             header?: never;
@@ -7125,12 +7477,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `id` of the last event of an earlier stream. */
+                /** @description The `id` of the last event that you received, to resume an earlier stream. */
                 "Last-Event-ID"?: string;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example workers
                  */
                 name: string;
@@ -7139,7 +7491,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Events as they happen. The answer has no end while any can happen: read it as it comes. */
+            /** @description A stream of server-sent events. The response stays open, so read it incrementally. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7169,13 +7521,13 @@ export interface operations {
     listCounters: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
             };
             header?: never;
@@ -7214,86 +7566,23 @@ export interface operations {
             503: components["responses"]["store-unavailable-or-draining"];
         };
     };
-    incrementCounter: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
-                "Idempotency-Key"?: string;
-            };
-            path: {
-                /**
-                 * @description The name. Slashes in it are written `%2F`.
-                 * @example invoices
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: {
-            content: {
-                /**
-                 * @example {
-                 *       "by": 1,
-                 *       "min": 0,
-                 *       "max": 1000000,
-                 *       "initial": 0
-                 *     }
-                 */
-                "application/json": components["schemas"]["IncrementRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "name": "invoices",
-                     *       "value": 43,
-                     *       "previous": 42
-                     *     }
-                     */
-                    "application/json": components["schemas"]["IncrementReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["counter-out-of-range-or-idempotency-in-progress-or-wrong-kind"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
     getCounter: {
         parameters: {
             query?: {
-                /** @description Answer once the counter is at least this. */
+                /** @description Wait until the value is at least this number. */
                 atLeast?: number;
-                /** @description Answer once the counter is at most this. */
+                /** @description Wait until the value is at most this number. */
                 atMost?: number;
-                /** @description How long to wait for that, in milliseconds. A counter that does not exist is waited for, too. */
+                /** @description How long to wait, in milliseconds. If the counter does not exist, the request also waits for it to be created. */
                 waitMs?: number;
             };
             header?: {
-                /** @description The entity tags of what you have already. */
+                /** @description The `ETag` of the version that you already have. If it is still current, the response is 304. */
                 "If-None-Match"?: string;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example invoices
                  */
                 name: string;
@@ -7305,7 +7594,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The version, as a strong entity tag. */
+                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
                     ETag?: string;
                     [name: string]: unknown;
                 };
@@ -7321,6 +7610,13 @@ export interface operations {
                     "application/json": components["schemas"]["CounterReply"];
                 };
             };
+            /** @description Not Modified */
+            304: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
@@ -7334,20 +7630,22 @@ export interface operations {
     setCounter: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description `*`, or entity tags of which the present one must be one. */
+                /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
                 "If-Match"?: string;
-                /** @description `*`: there must be nothing yet. */
+                /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: "*";
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example invoices
                  */
                 name: string;
@@ -7368,12 +7666,10 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The version, as a strong entity tag. */
+                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
                     ETag?: string;
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -7405,20 +7701,22 @@ export interface operations {
     removeCounter: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description `*`, or entity tags of which the present one must be one. */
+                /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
                 "If-Match"?: string;
-                /** @description `*`: there must be nothing yet. */
+                /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: "*";
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example invoices
                  */
                 name: string;
@@ -7430,10 +7728,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -7455,12 +7751,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example start
                  */
                 name: string;
@@ -7486,10 +7784,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -7530,7 +7826,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example start
                  */
                 name: string;
@@ -7575,16 +7871,18 @@ export interface operations {
     breakBarrier: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example start
                  */
                 name: string;
@@ -7596,10 +7894,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -7618,13 +7914,13 @@ export interface operations {
     listBarriers: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
             };
             header?: never;
@@ -7667,16 +7963,18 @@ export interface operations {
     openBarrier: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example start
                  */
                 name: string;
@@ -7688,10 +7986,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -7711,12 +8007,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `id` of the last event of an earlier stream. */
+                /** @description The `id` of the last event that you received, to resume an earlier stream. */
                 "Last-Event-ID"?: string;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example start
                  */
                 name: string;
@@ -7725,7 +8021,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Events as they happen. The answer has no end while any can happen: read it as it comes. */
+            /** @description A stream of server-sent events. The response stays open, so read it incrementally. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7755,18 +8051,18 @@ export interface operations {
     getConfig: {
         parameters: {
             query?: {
-                /** @description An earlier version; the history tells which are kept. */
+                /** @description The version to read instead of the latest. The key's history lists the available versions. */
                 version?: number;
                 /** @description How long to wait for a change, in milliseconds. */
                 waitMs?: number;
             };
             header?: {
-                /** @description The entity tags of what you have already. */
+                /** @description The `ETag` of the version that you already have. If it is still current, the response is 304. */
                 "If-None-Match"?: string;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example app.shop
                  */
                 name: string;
@@ -7778,9 +8074,9 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The state, as a strong entity tag. */
+                    /** @description The strong entity tag of the value. */
                     ETag?: string;
-                    /** @description Counts from 1 for the key's life. */
+                    /** @description The version number, starting at 1 when the key is created. */
                     "X-Config-Version"?: string;
                     [name: string]: unknown;
                 };
@@ -7788,6 +8084,13 @@ export interface operations {
                     /** @example { "colour": "red" } */
                     "application/octet-stream": string;
                 };
+            };
+            /** @description Not Modified */
+            304: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
@@ -7803,22 +8106,24 @@ export interface operations {
     putConfig: {
         parameters: {
             query?: {
-                /** @description Why, for the history. */
+                /** @description A comment for the key's version history. */
                 comment?: string;
-                /** @description A lease of your own: the key goes in the moment in which that ends. At most 100 keys a lease. */
+                /** @description Binds the key to a lease that you hold, so that the key is deleted when the lease ends. A lease can have up to 100 keys. */
                 leaseId?: string;
             };
             header?: {
-                /** @description `*`, or entity tags of which the present one must be one. */
+                /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
                 "If-Match"?: string;
-                /** @description `*`: there must be nothing yet. */
+                /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: "*";
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example app.shop
                  */
                 name: string;
@@ -7840,12 +8145,10 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The version, as a strong entity tag. */
+                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
                     ETag?: string;
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -7866,12 +8169,10 @@ export interface operations {
             /** @description Created */
             201: {
                 headers: {
-                    /** @description The version, as a strong entity tag. */
+                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
                     ETag?: string;
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -7907,20 +8208,22 @@ export interface operations {
     removeConfig: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description `*`, or entity tags of which the present one must be one. */
+                /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
                 "If-Match"?: string;
-                /** @description `*`: there must be nothing yet. */
+                /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: "*";
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example app.shop
                  */
                 name: string;
@@ -7932,10 +8235,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -7959,7 +8260,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example app.shop
                  */
                 name: string;
@@ -8005,20 +8306,22 @@ export interface operations {
     rollBackConfig: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description `*`, or entity tags of which the present one must be one. */
+                /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
                 "If-Match"?: string;
-                /** @description `*`: there must be nothing yet. */
+                /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: "*";
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example app.shop
                  */
                 name: string;
@@ -8039,12 +8342,10 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The version, as a strong entity tag. */
+                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
                     ETag?: string;
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -8080,15 +8381,15 @@ export interface operations {
     listConfig: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
-                /** @description Whether to list the bodies, too. */
+                /** @description Whether to include the values. */
                 values?: boolean;
             };
             header?: never;
@@ -8138,12 +8439,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example prices
                  */
                 name: string;
@@ -8154,7 +8457,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
+                 *       "leaseId": "YOUR_LEASE_ID",
                  *       "value": {
                  *         "apple": 0.4
                  *       },
@@ -8168,10 +8471,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8194,12 +8495,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example prices
                  */
                 name: string;
@@ -8210,7 +8513,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "ttlMs": 30000,
+                 *       "ttlMs": 600000,
                  *       "waitMs": 10000,
                  *       "owner": "shop-2"
                  *     }
@@ -8222,10 +8525,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -8259,16 +8560,18 @@ export interface operations {
     removeOnce: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example prices
                  */
                 name: string;
@@ -8280,10 +8583,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8303,12 +8604,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example prices
                  */
                 name: string;
@@ -8319,8 +8622,8 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA",
-                 *       "ttlMs": 30000
+                 *       "leaseId": "YOUR_LEASE_ID",
+                 *       "ttlMs": 600000
                  *     }
                  */
                 "application/json": components["schemas"]["RenewRequest"];
@@ -8330,10 +8633,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -8344,10 +8645,10 @@ export interface operations {
                      *       "fencingToken": 4294967338,
                      *       "mode": "exclusive",
                      *       "owner": "shop-2",
-                     *       "ttlMs": 30000,
+                     *       "ttlMs": 600000,
                      *       "waitedMs": 0,
                      *       "acquiredAt": "2026-01-31T09:15:00.000Z",
-                     *       "expiresAt": "2026-01-31T09:15:30.000Z"
+                     *       "expiresAt": "2026-01-31T09:25:00.000Z"
                      *     }
                      */
                     "application/json": components["schemas"]["LeaseReply"];
@@ -8371,12 +8672,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example prices
                  */
                 name: string;
@@ -8387,7 +8690,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "leaseId": "tNRVu0LiKB2FjTlGmqxuYA"
+                 *       "leaseId": "YOUR_LEASE_ID"
                  *     }
                  */
                 "application/json": components["schemas"]["ReleaseRequest"];
@@ -8397,10 +8700,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8423,12 +8724,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mail
                  */
                 name: string;
@@ -8452,13 +8755,11 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
-                    /** @description By limit what is left (`r`), and in how many seconds it is full again (`t`). */
+                    /** @description For each limit: the remaining tokens (`r`) and the seconds until it is fully available (`t`). */
                     RateLimit?: string;
-                    /** @description By limit how much may be taken (`q`) in how many seconds (`w`, left out for periods of the calendar). */
+                    /** @description For each limit: the quota (`q`) and the window in seconds (`w`, omitted for calendar periods). */
                     "RateLimit-Policy"?: string;
                     [name: string]: unknown;
                 };
@@ -8492,8 +8793,10 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path?: never;
             cookie?: never;
@@ -8524,13 +8827,11 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
-                    /** @description By limit what is left (`r`), and in how many seconds it is full again (`t`). */
+                    /** @description For each limit: the remaining tokens (`r`) and the seconds until it is fully available (`t`). */
                     RateLimit?: string;
-                    /** @description By limit how much may be taken (`q`) in how many seconds (`w`, left out for periods of the calendar). */
+                    /** @description For each limit: the quota (`q`) and the window in seconds (`w`, omitted for calendar periods). */
                     "RateLimit-Policy"?: string;
                     [name: string]: unknown;
                 };
@@ -8575,12 +8876,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mail
                  */
                 name: string;
@@ -8601,10 +8904,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8628,7 +8929,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mail
                  */
                 name: string;
@@ -8669,16 +8970,18 @@ export interface operations {
     resetRateLimit: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mail
                  */
                 name: string;
@@ -8690,10 +8993,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8712,13 +9013,13 @@ export interface operations {
     listRateLimits: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
             };
             header?: never;
@@ -8763,12 +9064,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example archive
                  */
                 name: string;
@@ -8789,10 +9092,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -8824,7 +9125,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example archive
                  */
                 name: string;
@@ -8861,16 +9162,18 @@ export interface operations {
     removeFence: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example archive
                  */
                 name: string;
@@ -8882,10 +9185,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8905,13 +9206,13 @@ export interface operations {
     listFences: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
             };
             header?: never;
@@ -8951,13 +9252,13 @@ export interface operations {
     listQueues: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
             };
             header?: never;
@@ -9012,12 +9313,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The entity tags of what you have already. */
+                /** @description The `ETag` of the version that you already have. If it is still current, the response is 304. */
                 "If-None-Match"?: string;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -9029,7 +9330,7 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The version, as a strong entity tag. */
+                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
                     ETag?: string;
                     [name: string]: unknown;
                 };
@@ -9057,6 +9358,13 @@ export interface operations {
                     "application/json": components["schemas"]["QueueReply"];
                 };
             };
+            /** @description Not Modified */
+            304: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
             403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
@@ -9070,20 +9378,22 @@ export interface operations {
     setQueue: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description `*`, or entity tags of which the present one must be one. */
+                /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
                 "If-Match"?: string;
-                /** @description `*`: there must be nothing yet. */
+                /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: "*";
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -9106,12 +9416,10 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The version, as a strong entity tag. */
+                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
                     ETag?: string;
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9155,20 +9463,22 @@ export interface operations {
     removeQueue: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description `*`, or entity tags of which the present one must be one. */
+                /** @description Apply the change only if the resource's `ETag` is one of these. `*` requires only that the resource exists. */
                 "If-Match"?: string;
-                /** @description `*`: there must be nothing yet. */
+                /** @description Set to `*` to apply the change only if the resource does not exist. */
                 "If-None-Match"?: "*";
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -9180,10 +9490,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -9201,213 +9509,18 @@ export interface operations {
             504: components["responses"]["outcome-unknown"];
         };
     };
-    enqueueMessages: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
-                "Idempotency-Key"?: string;
-            };
-            path: {
-                /**
-                 * @description The name. Slashes in it are written `%2F`.
-                 * @example mails
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "body": {
-                 *         "invoice": 1017
-                 *       },
-                 *       "priority": 5,
-                 *       "deduplicationKey": "invoice-1017"
-                 *     }
-                 */
-                "application/json": components["schemas"]["EnqueueRequest"];
-            };
-        };
-        responses: {
-            /** @description Created */
-            201: {
-                headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "messageId": "6d0e2c97b1f04a35-5-42"
-                     *     }
-                     */
-                    "application/json": components["schemas"]["EnqueueReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["queue-full-or-idempotency-in-progress-or-wrong-kind"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    dequeueMessages: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
-                "Idempotency-Key"?: string;
-            };
-            path: {
-                /**
-                 * @description The name. Slashes in it are written `%2F`.
-                 * @example mails
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: {
-            content: {
-                /**
-                 * @example {
-                 *       "max": 1,
-                 *       "waitMs": 0,
-                 *       "leaseMs": 30000,
-                 *       "owner": "mailer-2"
-                 *     }
-                 */
-                "application/json": components["schemas"]["DequeueRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "messages": [
-                     *         {
-                     *           "messageId": "6d0e2c97b1f04a35-5-42",
-                     *           "leaseId": "c45762d307ab6fa7b4794dcc50f1ab6c-6d0e2c97b1f04a35-5-42",
-                     *           "body": {
-                     *             "invoice": 1017
-                     *           },
-                     *           "priority": 5,
-                     *           "deliveryCount": 1,
-                     *           "enqueuedAt": "2026-01-31T09:15:00.000Z",
-                     *           "leaseMs": 30000
-                     *         }
-                     *       ]
-                     *     }
-                     */
-                    "application/json": components["schemas"]["DequeueReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded-or-too-many-waiters"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
-    ackMessages: {
-        parameters: {
-            query?: never;
-            header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
-                "Idempotency-Key"?: string;
-            };
-            path: {
-                /**
-                 * @description The name. Slashes in it are written `%2F`.
-                 * @example mails
-                 */
-                name: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "leaseIds": [
-                 *         "c45762d307ab6fa7b4794dcc50f1ab6c-6d0e2c97b1f04a35-5-42"
-                 *       ]
-                 *     }
-                 */
-                "application/json": components["schemas"]["AckRequest"];
-            };
-        };
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
-                    "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "acked": 1,
-                     *       "lost": []
-                     *     }
-                     */
-                    "application/json": components["schemas"]["AckReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
-            410: components["responses"]["lease-lost"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            422: components["responses"]["idempotency-mismatch"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
     nackMessages: {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -9419,7 +9532,7 @@ export interface operations {
                 /**
                  * @example {
                  *       "leaseIds": [
-                 *         "c45762d307ab6fa7b4794dcc50f1ab6c-6d0e2c97b1f04a35-5-42"
+                 *         "YOUR_LEASE_ID"
                  *       ],
                  *       "delayMs": 5000,
                  *       "reason": "no such address"
@@ -9432,10 +9545,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9466,12 +9577,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -9483,9 +9596,9 @@ export interface operations {
                 /**
                  * @example {
                  *       "leaseIds": [
-                 *         "c45762d307ab6fa7b4794dcc50f1ab6c-6d0e2c97b1f04a35-5-42"
+                 *         "YOUR_LEASE_ID"
                  *       ],
-                 *       "leaseMs": 60000
+                 *       "leaseMs": 600000
                  *     }
                  */
                 "application/json": components["schemas"]["ExtendRequest"];
@@ -9495,10 +9608,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9528,16 +9639,18 @@ export interface operations {
     pauseQueue: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -9549,10 +9662,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9594,16 +9705,18 @@ export interface operations {
     resumeQueue: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -9615,10 +9728,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9661,12 +9772,12 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The `id` of the last event of an earlier stream. */
+                /** @description The `id` of the last event that you received, to resume an earlier stream. */
                 "Last-Event-ID"?: string;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -9675,7 +9786,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Events as they happen. The answer has no end while any can happen: read it as it comes. */
+            /** @description A stream of server-sent events. The response stays open, so read it incrementally. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -9688,7 +9799,7 @@ export interface operations {
                      *
                      *     event: dead-lettered
                      *     id: 5f0c1a7e90b2-18
-                     *     data: {"name":"mails","messageId":"6d0e2c97b1f04a35-5-42"}
+                     *     data: {"name":"mails","messageId":"6d0e2c97b1f04a35-7e3a91c4-5-42"}
                      */
                     "text/event-stream": string;
                 };
@@ -9705,17 +9816,17 @@ export interface operations {
     listMessages: {
         parameters: {
             query?: {
-                /** @description In which state. */
+                /** @description The state of the messages to list. */
                 state?: "ready" | "delayed" | "leased" | "dead";
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The message behind which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
             };
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -9734,7 +9845,7 @@ export interface operations {
                      * @example {
                      *       "items": [
                      *         {
-                     *           "messageId": "6d0e2c97b1f04a35-5-42",
+                     *           "messageId": "6d0e2c97b1f04a35-7e3a91c4-5-42",
                      *           "state": "dead",
                      *           "body": {
                      *             "invoice": 1017
@@ -9774,13 +9885,13 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
                 /**
                  * @description The message's id.
-                 * @example 6d0e2c97b1f04a35-5-42
+                 * @example 6d0e2c97b1f04a35-7e3a91c4-5-42
                  */
                 messageId: string;
             };
@@ -9796,7 +9907,7 @@ export interface operations {
                 content: {
                     /**
                      * @example {
-                     *       "messageId": "6d0e2c97b1f04a35-5-42",
+                     *       "messageId": "6d0e2c97b1f04a35-7e3a91c4-5-42",
                      *       "state": "dead",
                      *       "body": {
                      *         "invoice": 1017
@@ -9830,24 +9941,26 @@ export interface operations {
     removeMessage: {
         parameters: {
             query?: {
-                /** @description Also while somebody has it. */
+                /** @description Delete even if there are active leases. */
                 force?: boolean;
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
                 /**
                  * @description The message's id.
-                 * @example 6d0e2c97b1f04a35-5-42
+                 * @example 6d0e2c97b1f04a35-7e3a91c4-5-42
                  */
                 messageId: string;
             };
@@ -9858,10 +9971,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -9881,22 +9992,24 @@ export interface operations {
     changeMessage: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
                 /**
                  * @description The message's id.
-                 * @example 6d0e2c97b1f04a35-5-42
+                 * @example 6d0e2c97b1f04a35-7e3a91c4-5-42
                  */
                 messageId: string;
             };
@@ -9916,16 +10029,14 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
                     /**
                      * @example {
-                     *       "messageId": "6d0e2c97b1f04a35-5-42",
+                     *       "messageId": "6d0e2c97b1f04a35-7e3a91c4-5-42",
                      *       "state": "ready",
                      *       "body": {
                      *         "invoice": 1017
@@ -9949,10 +10060,8 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -9974,16 +10083,18 @@ export interface operations {
     redriveMessages: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -10004,10 +10115,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -10036,16 +10145,18 @@ export interface operations {
     purgeMessages: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example mails
                  */
                 name: string;
@@ -10066,10 +10177,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -10098,13 +10207,13 @@ export interface operations {
     listSchedules: {
         parameters: {
             query?: {
-                /** @description What names must begin with. */
+                /** @description List only names that start with this prefix. */
                 prefix?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
-                /** @description The name after which to begin: `next` of the page before. */
+                /** @description The pagination cursor: the `next` value of the previous page. */
                 after?: string;
-                /** @description `/` lists one level, like a folder: `prefixes` has what goes on below it. */
+                /** @description Set to `/` to list one level of names, like a directory. Deeper names are grouped in `prefixes`. */
                 delimiter?: "/";
             };
             header?: never;
@@ -10133,9 +10242,12 @@ export interface operations {
                      *           "cron": "30 2 * * *",
                      *           "timeZone": "Europe/Berlin",
                      *           "missed": "once",
+                     *           "state": "active",
                      *           "nextAt": "2026-02-01T01:30:00.000Z",
                      *           "lastAt": "2026-01-31T01:30:00.000Z",
-                     *           "lastMessageId": "6d0e2c97b1f04a35-0-42"
+                     *           "lastMessageId": "6d0e2c97b1f04a35-7e3a91c4-0-42",
+                     *           "skippedRuns": 0,
+                     *           "principal": "reports"
                      *         }
                      *       ],
                      *       "next": "nightly"
@@ -10158,7 +10270,7 @@ export interface operations {
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example nightly
                  */
                 name: string;
@@ -10185,9 +10297,12 @@ export interface operations {
                      *       "cron": "30 2 * * *",
                      *       "timeZone": "Europe/Berlin",
                      *       "missed": "once",
+                     *       "state": "active",
                      *       "nextAt": "2026-02-01T01:30:00.000Z",
                      *       "lastAt": "2026-01-31T01:30:00.000Z",
-                     *       "lastMessageId": "6d0e2c97b1f04a35-0-42"
+                     *       "lastMessageId": "6d0e2c97b1f04a35-7e3a91c4-0-42",
+                     *       "skippedRuns": 0,
+                     *       "principal": "reports"
                      *     }
                      */
                     "application/json": components["schemas"]["ScheduleReply"];
@@ -10206,16 +10321,18 @@ export interface operations {
     setSchedule: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example nightly
                  */
                 name: string;
@@ -10244,10 +10361,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -10263,9 +10378,12 @@ export interface operations {
                      *       "cron": "30 2 * * *",
                      *       "timeZone": "Europe/Berlin",
                      *       "missed": "once",
+                     *       "state": "active",
                      *       "nextAt": "2026-02-01T01:30:00.000Z",
                      *       "lastAt": "2026-01-31T01:30:00.000Z",
-                     *       "lastMessageId": "6d0e2c97b1f04a35-0-42"
+                     *       "lastMessageId": "6d0e2c97b1f04a35-7e3a91c4-0-42",
+                     *       "skippedRuns": 0,
+                     *       "principal": "reports"
                      *     }
                      */
                     "application/json": components["schemas"]["ScheduleReply"];
@@ -10287,16 +10405,18 @@ export interface operations {
     removeSchedule: {
         parameters: {
             query?: {
-                /** @description Why, for the log. */
+                /** @description The reason for this action, recorded in the audit log. */
                 reason?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example nightly
                  */
                 name: string;
@@ -10308,13 +10428,143 @@ export interface operations {
             /** @description No Content */
             204: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            404: components["responses"]["not-found"];
+            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            422: components["responses"]["idempotency-mismatch"];
+            429: components["responses"]["quota-exceeded"];
+            500: components["responses"]["internal-error"];
+            503: components["responses"]["store-unavailable-or-draining"];
+            504: components["responses"]["outcome-unknown"];
+        };
+    };
+    pauseSchedule: {
+        parameters: {
+            query?: {
+                /** @description The reason for this action, recorded in the audit log. */
+                reason?: string;
+            };
+            header?: {
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
+                "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
+            };
+            path: {
+                /**
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
+                 * @example nightly
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
+                    "Idempotency-Replayed"?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "nightly",
+                     *       "queue": "reports",
+                     *       "message": {
+                     *         "body": {
+                     *           "report": "sales"
+                     *         }
+                     *       },
+                     *       "cron": "30 2 * * *",
+                     *       "timeZone": "Europe/Berlin",
+                     *       "missed": "once",
+                     *       "state": "paused",
+                     *       "nextAt": null,
+                     *       "lastAt": "2026-01-31T01:30:00.000Z",
+                     *       "lastMessageId": "6d0e2c97b1f04a35-7e3a91c4-0-42",
+                     *       "skippedRuns": 0,
+                     *       "principal": "reports"
+                     *     }
+                     */
+                    "application/json": components["schemas"]["ScheduleReply"];
+                };
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            404: components["responses"]["not-found"];
+            409: components["responses"]["idempotency-in-progress-or-wrong-kind"];
+            422: components["responses"]["idempotency-mismatch"];
+            429: components["responses"]["quota-exceeded"];
+            500: components["responses"]["internal-error"];
+            503: components["responses"]["store-unavailable-or-draining"];
+            504: components["responses"]["outcome-unknown"];
+        };
+    };
+    resumeSchedule: {
+        parameters: {
+            query?: {
+                /** @description The reason for this action, recorded in the audit log. */
+                reason?: string;
+            };
+            header?: {
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
+                "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
+            };
+            path: {
+                /**
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
+                 * @example nightly
+                 */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
+                    "Idempotency-Replayed"?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "nightly",
+                     *       "queue": "reports",
+                     *       "message": {
+                     *         "body": {
+                     *           "report": "sales"
+                     *         }
+                     *       },
+                     *       "cron": "30 2 * * *",
+                     *       "timeZone": "Europe/Berlin",
+                     *       "missed": "once",
+                     *       "state": "active",
+                     *       "nextAt": "2026-02-01T01:30:00.000Z",
+                     *       "lastAt": "2026-01-31T01:30:00.000Z",
+                     *       "lastMessageId": "6d0e2c97b1f04a35-7e3a91c4-0-42",
+                     *       "skippedRuns": 0,
+                     *       "principal": "reports"
+                     *     }
+                     */
+                    "application/json": components["schemas"]["ScheduleReply"];
+                };
             };
             400: components["responses"]["invalid-request"];
             401: components["responses"]["unauthenticated"];
@@ -10332,8 +10582,10 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path?: never;
             cookie?: never;
@@ -10392,10 +10644,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -10409,7 +10659,7 @@ export interface operations {
                      *           "previous": 10
                      *         },
                      *         {
-                     *           "messageId": "5c1e0f7a9b3d2846-5-0000000001"
+                     *           "messageId": "5c1e0f7a9b3d2846-7e3a91c4-5-0000000001"
                      *         }
                      *       ]
                      *     }
@@ -10432,52 +10682,13 @@ export interface operations {
             504: components["responses"]["outcome-unknown"];
         };
     };
-    forgetRequests: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "records": [
-                 *         "4f1Zk3pS0aVQyq8mJxE7dT2Lwq0aV3pSyE7dT"
-                 *       ]
-                 *     }
-                 */
-                "application/json": components["schemas"]["ForgetRequest"];
-            };
-        };
-        responses: {
-            /** @description No Content */
-            204: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            409: components["responses"]["wrong-kind"];
-            413: components["responses"]["too-large"];
-            415: components["responses"]["unsupported-media-type"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-            503: components["responses"]["store-unavailable-or-draining"];
-            504: components["responses"]["outcome-unknown"];
-        };
-    };
     getTerraformState: {
         parameters: {
             query?: never;
             header?: never;
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example shop
                  */
                 name: string;
@@ -10489,9 +10700,9 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The state, as a strong entity tag. */
+                    /** @description The strong entity tag of the value. */
                     ETag?: string;
-                    /** @description Counts from 1 for the key's life. */
+                    /** @description The version number, starting at 1 when the key is created. */
                     "X-Config-Version"?: string;
                     [name: string]: unknown;
                 };
@@ -10514,16 +10725,18 @@ export interface operations {
     putTerraformState: {
         parameters: {
             query?: {
-                /** @description The ID of a lock that Terraform has taken. */
+                /** @description The ID of the lock that Terraform holds on this state. */
                 ID?: string;
             };
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example shop
                  */
                 name: string;
@@ -10549,12 +10762,10 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description The version, as a strong entity tag. */
+                    /** @description The resource's version as a strong entity tag, for `If-Match` and `If-None-Match`. */
                     ETag?: string;
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -10590,12 +10801,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example shop
                  */
                 name: string;
@@ -10607,10 +10820,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -10637,12 +10848,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example lockstore
                  */
                 name: string;
@@ -10665,10 +10878,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -10697,12 +10908,14 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description A key of your own choice, new for every request. Repeated with the same key within 10 minutes, the request is not carried out again, but answered again. With `Prefer: wait=0` the repetition does not wait. */
+                /** @description A unique value that makes retries safe. A retry with the same key within the retention (10 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. */
                 "Idempotency-Key"?: string;
+                /** @description The number of seconds for which the `Idempotency-Key` is remembered after the request took effect: from 30 up to the server's `IdempotencyRetentionMs`, which is also the default (600 seconds unless raised). It must cover the request's wait and all its retries. A shorter retention allows more requests per second. */
+                "Idempotency-Retention"?: number;
             };
             path: {
                 /**
-                 * @description The name. Slashes in it are written `%2F`.
+                 * @description The resource's name, percent-encoded. Write a slash as `%2F`.
                  * @example lockstore
                  */
                 name: string;
@@ -10724,10 +10937,8 @@ export interface operations {
             /** @description OK */
             200: {
                 headers: {
-                    /** @description Given, and `true`, if this is the answer to an earlier request with the same key. */
+                    /** @description Present and `true` if the response is replayed from an earlier request with the same key. */
                     "Idempotency-Replayed"?: string;
-                    /** @description Given with the answer to the first request that was carried out: what `POST /v1/idempotency/forget` takes. */
-                    "Idempotency-Record"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -10750,6 +10961,94 @@ export interface operations {
             500: components["responses"]["internal-error"];
             503: components["responses"]["store-unavailable-or-draining"];
             504: components["responses"]["outcome-unknown"];
+        };
+    };
+    getStatus: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "version": "0.1.0",
+                     *       "instanceId": "5f0c1a7e",
+                     *       "draining": false,
+                     *       "zooKeeper": {
+                     *         "state": "connected",
+                     *         "sessionId": "0x1000a2b3c4d0001",
+                     *         "sessionTimeoutMs": 10000,
+                     *         "server": "127.0.0.1:2181",
+                     *         "ensemble": [
+                     *           "127.0.0.1:2181"
+                     *         ]
+                     *       }
+                     *     }
+                     */
+                    "application/json": components["schemas"]["StatusReply"];
+                };
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            429: components["responses"]["quota-exceeded"];
+            500: components["responses"]["internal-error"];
+        };
+    };
+    listHotResources: {
+        parameters: {
+            query?: {
+                /** @description The measure to rank by: total wait time (`waits`), total hold time (`holds`) or number of grants (`churn`). */
+                by?: "waits" | "holds" | "churn";
+                /** @description The maximum number of resources to return. */
+                limit?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "by": "waits",
+                     *       "windowMs": 300000,
+                     *       "items": [
+                     *         {
+                     *           "kind": "locks",
+                     *           "name": "report",
+                     *           "grants": 15,
+                     *           "rejections": 2,
+                     *           "waits": 12,
+                     *           "waitedMs": 3400,
+                     *           "heldMs": 9000
+                     *         }
+                     *       ]
+                     *     }
+                     */
+                    "application/json": components["schemas"]["HotReply"];
+                };
+            };
+            400: components["responses"]["invalid-request"];
+            401: components["responses"]["unauthenticated"];
+            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
+            429: components["responses"]["quota-exceeded"];
+            500: components["responses"]["internal-error"];
         };
     };
     getLive: {
@@ -10838,108 +11137,20 @@ export interface operations {
             503: components["responses"]["store-unavailable-or-draining"];
         };
     };
-    getStatus: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "version": "0.1.0",
-                     *       "instanceId": "5f0c1a7e",
-                     *       "draining": false,
-                     *       "zooKeeper": {
-                     *         "state": "connected",
-                     *         "sessionId": "0x1000a2b3c4d0001",
-                     *         "sessionTimeoutMs": 10000,
-                     *         "server": "127.0.0.1:2181",
-                     *         "ensemble": [
-                     *           "127.0.0.1:2181"
-                     *         ]
-                     *       }
-                     *     }
-                     */
-                    "application/json": components["schemas"]["StatusReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-        };
-    };
-    listHotResources: {
-        parameters: {
-            query?: {
-                /** @description Those for which callers waited longest (`waits`), which were held longest (`holds`), or of which most leases were granted (`churn`). */
-                by?: "waits" | "holds" | "churn";
-                /** @description The most items of the answer. */
-                limit?: number;
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description OK */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    /**
-                     * @example {
-                     *       "by": "waits",
-                     *       "windowMs": 300000,
-                     *       "items": [
-                     *         {
-                     *           "kind": "locks",
-                     *           "name": "report",
-                     *           "grants": 15,
-                     *           "refusals": 2,
-                     *           "waits": 12,
-                     *           "waitedMs": 3400,
-                     *           "heldMs": 9000
-                     *         }
-                     *       ]
-                     *     }
-                     */
-                    "application/json": components["schemas"]["HotReply"];
-                };
-            };
-            400: components["responses"]["invalid-request"];
-            401: components["responses"]["unauthenticated"];
-            403: components["responses"]["forbidden-or-forbidden-host-or-forbidden-origin"];
-            429: components["responses"]["quota-exceeded"];
-            500: components["responses"]["internal-error"];
-        };
-    };
     getAudit: {
         parameters: {
             query?: {
-                /** @description The kind of resource, as in its route; all if left out. */
+                /** @description Return only records for this kind of resource. */
                 kind?: "barriers" | "config" | "counters" | "elections" | "fences" | "groups" | "locks" | "once" | "queues" | "rate-limits" | "schedules" | "semaphores";
-                /** @description The resource; needs `kind`. All of the kind if left out. */
+                /** @description Return only records for the resource with this name. Requires `kind`. */
                 name?: string;
-                /** @description Who asked; everybody if left out. */
+                /** @description Return only requests made by this principal. */
                 principal?: string;
-                /** @description Only what was answered at this time or later. */
+                /** @description Return only records from this time or later. */
                 since?: string;
-                /** @description Only what was answered at this time or earlier. */
+                /** @description Return only records from this time or earlier. */
                 until?: string;
-                /** @description The most items of the answer. */
+                /** @description The maximum number of items to return. */
                 limit?: number;
             };
             header?: never;
@@ -10964,7 +11175,9 @@ export interface operations {
                      *           "method": "DELETE",
                      *           "route": "/v1/locks/{name}",
                      *           "kind": "locks",
-                     *           "resource": "report",
+                     *           "resources": [
+                     *             "report"
+                     *           ],
                      *           "status": 204,
                      *           "reason": "stuck since the morning"
                      *         }

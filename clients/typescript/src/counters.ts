@@ -1,44 +1,95 @@
-import { type Caller, type Conditions, conditionsOf, pathOf, withQuery } from "./calls.js";
+import { checkExactIntegers, checkOptions, checkString, type Int64 } from "./arguments.js";
 import type { Schemas } from "./errors.js";
-import type { Listing, ListOptions } from "./listing.js";
+import { checkFields, INCREMENT } from "./fields.js";
+import { Listing, type ListOptions, type Page } from "./listing.js";
+import { conditionHeaders, type Conditions, resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
-/** What to wait for. */
+/** A counter's state. The value is a `bigint`, because a `number` cannot represent every 64-bit integer. */
+export type Counter = Omit<Schemas["CounterReply"], "value"> & { value: bigint };
+
+/** A counter's value after and before an increment. */
+export type IncrementResult = Omit<Schemas["IncrementReply"], "value" | "previous"> & { value: bigint; previous: bigint };
+
+export interface IncrementOptions {
+  /** The amount to add, which may be negative. Default: 1. */
+  by?: Int64 | undefined;
+  /** If the result would be lower, the call fails with the code `counter-out-of-range`. */
+  min?: Int64;
+  /** If the result would be higher, the call fails with the code `counter-out-of-range`. */
+  max?: Int64;
+  /** The value of a counter that does not exist yet. Default: 0. */
+  initial?: Int64;
+}
+
+/** A range of values to wait for. */
 export interface CounterWait {
-  atLeast?: number;
-  atMost?: number;
-  waitMs: number;
+  atLeast?: Int64;
+  atMost?: Int64;
+  waitMs?: number;
   signal?: AbortSignal;
 }
 
-/** Every caller gets a number of its own. */
+/** Atomic signed 64-bit counters. */
 export class Counters {
-  readonly #caller: Caller;
+  readonly #requester: Requester;
 
   /** @internal */
-  constructor(caller: Caller) {
-    this.#caller = caller;
+  constructor(requester: Requester) {
+    this.#requester = requester;
   }
 
-  /** Adds one, or `by`, once, however often the request has to be repeated. */
-  increment(name: string, request: Schemas["IncrementRequest"] = {}): Promise<Schemas["IncrementReply"]> {
-    return this.#caller.json({ method: "POST", path: pathOf("counters", name, "increment"), body: request });
+  /** Adds 1, or the given amount, and creates the counter if necessary. The increment is applied once, even if it is retried. */
+  async increment(name: string, options: Int64 | IncrementOptions = {}): Promise<IncrementResult> {
+    const isAmount = typeof options === "number" || typeof options === "bigint";
+    const body = checkExactIntegers(isAmount ? { by: options } : checkFields(options, INCREMENT));
+    const reply = await this.#requester.json<Schemas["IncrementReply"]>({
+      method: "POST",
+      path: resourcePath("counters", name, "increment"),
+      body,
+    });
+    return { ...reply, value: BigInt(reply.value), previous: BigInt(reply.previous) };
   }
 
-  set(name: string, value: number, conditions: Conditions = {}, reason?: string): Promise<Schemas["CounterReply"]> {
-    return this.#caller.json({ method: "PUT", path: withQuery(pathOf("counters", name), { reason }), body: { value }, headers: conditionsOf(conditions) });
+  /** Sets the counter's value. @throws PreconditionFailed */
+  async set(name: string, value: Int64, conditions: Conditions = {}, reason?: string): Promise<Counter> {
+    const path = resourcePath("counters", name);
+    const body = checkExactIntegers({ value });
+    return toCounter(await this.#requester.json({ method: "PUT", path, query: { reason }, body, headers: conditionHeaders(conditions) }));
   }
 
-  /** The counter as it is, or as soon as it is what `until` says; when the time is over, as it is then. @throws NotFound */
-  get(name: string, until?: CounterWait): Promise<Schemas["CounterReply"]> {
-    const { signal, ...query } = until ?? {};
-    return this.#caller.json({ path: withQuery(pathOf("counters", name), query), waitMs: until?.waitMs ?? 0, signal });
+  /**
+   * Returns the counter. With `until`, waits up to `waitMs` for the value to be in that range, and otherwise fails with the code
+   * `counter-out-of-range`.
+   * @throws NotFound
+   */
+  async get(name: string, until: CounterWait = {}): Promise<Counter> {
+    const { waitMs, signal, ...range } = checkOptions(until, ["atLeast", "atMost", "waitMs", "signal"]);
+    return toCounter(
+      await this.#requester.json({ path: resourcePath("counters", name), query: checkExactIntegers(range), waitMs, signal }),
+    );
   }
 
-  list(prefix = "", options: ListOptions = {}): Listing<Schemas["CounterReply"]> {
-    return this.#caller.list("/v1/counters", { prefix, ...options });
+  /** Lists the counters whose names start with `prefix`. */
+  list(prefix = "", options: ListOptions = {}): Listing<Counter> {
+    const query = { prefix: checkString("prefix", prefix), ...checkOptions(options, ["delimiter"]) };
+    return new Listing(async (after) => {
+      const page = await this.#requester.json<Page<Schemas["CounterReply"]>>({ path: "/v1/counters", query: { ...query, after } });
+      return { ...page, items: page.items.map(toCounter) };
+    });
   }
 
+  /** Deletes the counter. @throws PreconditionFailed */
   async remove(name: string, conditions: Conditions = {}, reason?: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: withQuery(pathOf("counters", name), { reason }), headers: conditionsOf(conditions) });
+    await this.#requester.send({
+      method: "DELETE",
+      path: resourcePath("counters", name),
+      query: { reason },
+      headers: conditionHeaders(conditions),
+    });
   }
+}
+
+function toCounter(reply: Schemas["CounterReply"]): Counter {
+  return { ...reply, value: BigInt(reply.value) };
 }

@@ -1,57 +1,140 @@
-import { type Caller, pathOf, withQuery } from "./calls.js";
+import { checkCallback, checkCompleted, checkOptions, rejectCallback } from "./arguments.js";
+import { onAbort } from "./clock.js";
 import type { Schemas } from "./errors.js";
-import { follow, type ServiceEvent } from "./events.js";
-import type { HoldOptions, Holding } from "./holding.js";
-import type { Lease } from "./lease.js";
+import { type ServiceEvent, watchEvents } from "./events.js";
+import { CAMPAIGN, checkFields } from "./fields.js";
+import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
+import { checkLease, type Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
-export type CampaignOptions = HoldOptions & Omit<Schemas["CampaignRequest"], "waitMs" | "candidate"> & { candidate?: string };
+export type CampaignOptions = LeaseOptions & Omit<Schemas["CampaignRequest"], "waitMs" | "candidate"> & { candidate?: string };
+export type Leadership = Lease<Schemas["LeadershipReply"]>;
 
-/** One of many candidates leads, and all can see which one. */
+/** The leader's work. It must stop promptly when `signal` is aborted, which happens when leadership is lost and on cancellation. */
+export type LeaderTask<T> = (signal: AbortSignal, leadership: Leadership) => Promise<T> | T;
+
+/** Leader election: one candidate leads at a time, and any client can look up the leader. */
 export class Elections {
-  readonly #caller: Caller;
-  readonly #holding: Holding;
+  readonly #requester: Requester;
+  readonly #leases: LeaseManager;
   readonly #owner: string;
 
   /** @internal */
-  constructor(caller: Caller, holding: Holding, owner: string) {
-    this.#caller = caller;
-    this.#holding = holding;
+  constructor(requester: Requester, leases: LeaseManager, owner: string) {
+    this.#requester = requester;
+    this.#leases = leases;
     this.#owner = owner;
   }
 
-  /** Leads until the lease is released. Its fencing token is the term. @throws NotElected */
-  campaign(name: string, options: CampaignOptions = {}): Promise<Lease<Schemas["LeadershipReply"]>> {
-    return this.#holding.acquire(pathOf("elections", name, "campaign"), { candidate: this.#owner, ...options });
+  /**
+   * Becomes the leader, and stays the leader until the lease is released or lost. The lease's fencing token is the term.
+   * @throws NotElected if another candidate still leads after `waitMs`, which is 0 by default.
+   */
+  async campaign(name: string, options: CampaignOptions = {}): Promise<Leadership> {
+    rejectCallback(arguments, "client.runWhileLeader(name, callback, options)");
+    const request = { candidate: this.#owner, ...checkFields(options, CAMPAIGN) };
+    return this.#leases.acquire(resourcePath("elections", name, "campaign"), request);
   }
 
-  /** Changes what everybody sees of the leader. @throws LeaseLost */
-  async proclaim(lease: Lease<Schemas["LeadershipReply"]>, value: unknown): Promise<void> {
-    await this.#holding.use(lease, { path: pathOf("elections", lease.grant.name, "proclaim"), body: { value } });
+  /**
+   * Waits to become the leader and runs `task`. If leadership is lost, aborts the task's signal, waits for the task to stop, and campaigns
+   * again. It keeps campaigning through outages.
+   *
+   * If the task returns or throws while it is the leader, the client resigns and passes on the result or error. Aborting `options.signal`
+   * stops the task, resigns, and resolves with `undefined`.
+   */
+  async runWhileLeader<T>(name: string, task: LeaderTask<T>, options: Omit<CampaignOptions, "waitMs"> = {}): Promise<T | undefined> {
+    checkCallback("task", task);
+    if ("waitMs" in checkOptions(options)) {
+      throw new TypeError("runWhileLeader has no option waitMs: it waits until its signal is aborted.");
+    }
+
+    const { signal, dispose } = this.#requester.cancellation(options.signal);
+    try {
+      while (!signal.aborted) {
+        const leadership = await this.campaign(name, { ...options, waitMs: Infinity, signal });
+        const finished = await this.#lead(name, leadership, task, signal);
+        if (finished) {
+          return finished.result;
+        }
+      }
+    } catch (error) {
+      if (!signal.aborted || !isCancellation(error, signal)) {
+        throw error;
+      }
+    } finally {
+      dispose();
+    }
+
+    return undefined;
   }
 
-  /** Hands leadership to another candidate, if it stands, and else to the first in the queue. */
-  async resign(lease: Lease<Schemas["LeadershipReply"]>, successor?: string): Promise<void> {
-    await this.#holding.use(lease, { path: pathOf("elections", lease.grant.name, "resign"), body: { successor } });
-    this.#holding.forget(lease);
+  /** Changes the value that the leader publishes, such as its address. @throws LeaseLost */
+  async proclaim(leadership: Leadership, value: unknown): Promise<void> {
+    const path = resourcePath("elections", checkLease(leadership).grant.name, "proclaim");
+    await this.#leases.sendAsHolder(leadership, { path, body: { value } });
   }
 
-  /** Takes leadership away from whoever has it. Stop the leader first. */
+  /** Gives up leadership. It passes to `successor` if that candidate is waiting, and otherwise to the first waiting candidate. */
+  async resign(leadership: Leadership, successor?: string): Promise<void> {
+    const path = resourcePath("elections", checkLease(leadership).grant.name, "resign");
+    await this.#leases.sendAsHolder(leadership, { path, body: { successor } });
+    this.#leases.forget(leadership);
+  }
+
+  /** Revokes the current leader's lease. Stop the leader first, since it may not notice at once. */
   async depose(name: string, reason?: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: withQuery(pathOf("elections", name), { reason }) });
+    await this.#requester.send({ method: "DELETE", path: resourcePath("elections", name), query: { reason } });
   }
 
-  /** Who leads; with `after` as soon as there is a leader of a later term, or when `waitMs` is over. */
-  get(name: string, { signal, ...until }: { after?: number; waitMs?: number; signal?: AbortSignal } = {}): Promise<Schemas["ElectionReply"]> {
-    return this.#caller.json({ path: withQuery(pathOf("elections", name), until), waitMs: until.waitMs ?? 0, signal });
+  /** Returns the leader and the candidates. With `after`, waits up to `waitMs` for a leader of a later term. */
+  async get(name: string, options: { after?: number; waitMs?: number; signal?: AbortSignal } = {}): Promise<Schemas["ElectionReply"]> {
+    const { after, waitMs, signal } = checkOptions(options, ["after", "waitMs", "signal"]);
+    return this.#requester.json({ path: resourcePath("elections", name), query: { after }, waitMs, signal });
   }
 
-  /** The elections that have a leader. */
+  /** Lists the elections that have a leader and whose names start with `prefix`. */
   list(prefix = "", options: ListOptions = {}): Listing<Schemas["ElectionReply"]> {
-    return this.#caller.list("/v1/elections", { prefix, ...options });
+    return this.#requester.list("elections", prefix, options);
   }
 
+  /** Yields the election's state and then its changes. It reconnects through outages until `signal` is aborted. */
   watch(name: string, signal?: AbortSignal): AsyncGenerator<ServiceEvent<Schemas["ElectionReply"]>, void, undefined> {
-    return follow(this.#caller, pathOf("elections", name, "events"), signal);
+    return watchEvents(this.#requester, resourcePath("elections", name, "events"), signal);
   }
+
+  /** Runs the task for one term. Returns undefined if the term ended through loss or cancellation. */
+  async #lead<T>(name: string, leadership: Leadership, task: LeaderTask<T>, cancelled: AbortSignal): Promise<{ result: T } | undefined> {
+    const term = new AbortController();
+    const unsubscribe = onAbort(cancelled, (reason) => term.abort(reason));
+    onAbort(leadership.signal, (reason) => term.abort(reason));
+    let failure = "";
+    try {
+      const result = checkCompleted("The task", await task(term.signal, leadership));
+      if (!leadership.wasLost && !cancelled.aborted) {
+        return { result };
+      }
+    } catch (error) {
+      if (!leadership.wasLost) {
+        throw error;
+      }
+
+      failure = isCancellation(error, term.signal) ? "" : ` The task failed with ${error}.`;
+    } finally {
+      unsubscribe();
+      await leadership.release();
+    }
+
+    if (!cancelled.aborted) {
+      this.#requester.warn(`lost leadership of "${name}"; campaigning again.${failure}`);
+    }
+
+    return undefined;
+  }
+}
+
+function isCancellation(error: unknown, signal: AbortSignal): boolean {
+  return error === signal.reason || Object(error).name === "AbortError";
 }

@@ -1,37 +1,56 @@
 import type { components } from "./contract.js";
 
-/** The messages of the service, by the names that the contract gives them. */
+/** The request and response types of the HTTP API, by their names in the OpenAPI document. */
 export type Schemas = components["schemas"];
 
-/** The service refused, or did not answer. `problem` has all that it said. */
+/** The service rejected a request or did not respond. `problem` has the RFC 9457 problem details. */
 export class ServiceError<P extends Schemas["Problem"] = Schemas["Problem"]> extends Error {
   constructor(readonly problem: P) {
     super(`${problem.detail} (${problem.code})`);
     this.name = new.target.name;
   }
 
-  /** What to switch on. docs/troubleshooting.md explains each code. */
+  /** A stable error code, such as `lock-held`. The service's troubleshooting page explains each code. */
   get code(): P["code"] {
     return this.problem.code;
   }
 }
 
+/** The lock was held by another client for the whole wait. `problem.holders` lists the holders. */
 export class LockHeld extends ServiceError<Schemas["LockHeldProblem"]> {}
+
+/** The semaphore had too few free permits for the whole wait. */
 export class NoPermits extends ServiceError<Schemas["NoPermitsProblem"]> {}
+
+/** Another candidate was the leader for the whole wait. */
 export class NotElected extends ServiceError<Schemas["NotElectedProblem"]> {}
+
+/** The rate limit is exhausted. `problem.retryAfterMs` says when to try again. */
 export class RateLimited extends ServiceError<Schemas["RateLimitedProblem"]> {}
+
+/** Not all participants arrived in time, or the barrier was broken. */
 export class BarrierIncomplete extends ServiceError<Schemas["BarrierIncompleteProblem"]> {}
+
+/** A higher fencing token has already passed the fence. Do not write. */
 export class StaleToken extends ServiceError<Schemas["StaleTokenProblem"]> {}
+
+/** The resource or message does not exist. */
 export class NotFound extends ServiceError {}
+
+/** An `ifMatch` or `ifNoneMatch` condition did not hold. */
 export class PreconditionFailed extends ServiceError {}
+
+/** The API key is missing or invalid. */
 export class Unauthorized extends ServiceError {}
+
+/** The API key does not permit this operation. */
 export class Forbidden extends ServiceError<Schemas["ForbiddenProblem"]> {}
 
-/** What was held may belong to somebody else by now: stop, and write nothing more. */
+/** The lease has expired or was revoked, and another client may hold the resource. Stop the work that it protected. */
 export class LeaseLost extends ServiceError {}
 
-/** Nobody knows whether the change was made: no answer came for as long as the client's `retryTimeoutMs`. */
+/** A write may or may not have been applied: an attempt may have reached the service, but no retry got a definite response. */
 export class OutcomeUnknown extends ServiceError {}
 
-/** Nothing was changed: the service was away for as long as the client's `retryTimeoutMs`. */
+/** The service was unreachable or unavailable until the retries ended. The request changed nothing. */
 export class Unavailable extends ServiceError {}

@@ -1,52 +1,55 @@
-import { type Caller, sleep } from "./calls.js";
+import { sleep } from "./clock.js";
+import { parseJson } from "./json.js";
+import type { Requester } from "./requester.js";
 
-const PAUSE_MS = 1_000;
+const RECONNECT_DELAY_MS = 1_000;
 
-/** `resync` comes first, and whenever changes may have been missed: its data is the whole state. Others tell one change, as the page of the primitive says. */
+/**
+ * An event of a watched resource. `resync` carries the whole state; it comes first, and again whenever events may have been missed.
+ * Every other type describes one change, as documented for each primitive.
+ */
 export type ServiceEvent<State = unknown> = { type: "resync"; data: State } | { type: string; data: unknown };
 
-/** Follows events over all interruptions, until the reader stops or the signal is aborted. */
-export async function* follow<State>(caller: Caller, path: string, signal?: AbortSignal): AsyncGenerator<ServiceEvent<State>, void, undefined> {
-  let last = "";
-  for (;;) {
-    const stop = new AbortController();
-    const abort = () => stop.abort(signal!.reason);
-    signal?.throwIfAborted();
-    signal?.addEventListener("abort", abort);
-    try {
-      const response = await caller.stream(path, last ? { "Last-Event-ID": last } : {}, stop.signal);
-      if (response?.body) {
-        for await (const { id, event, data } of parse(response.body)) {
-          last = id ?? last;
-          yield { type: event ?? "message", data: JSON.parse(data) };
+/** Yields server-sent events and reconnects through outages, until the reader stops or the signal is aborted. */
+export async function* watchEvents<State>(
+  requester: Requester,
+  path: string,
+  parent?: AbortSignal,
+): AsyncGenerator<ServiceEvent<State>, void, undefined> {
+  const { signal, dispose } = requester.cancellation(parent);
+  let lastId = "";
+  try {
+    for (;;) {
+      try {
+        for await (const { id, event, data } of parseEvents(requester.stream(path, lastId ? { "Last-Event-ID": lastId } : {}, signal))) {
+          lastId = id ?? lastId;
+          yield { type: event ?? "message", data: parseJson(data) };
         }
-      }
-    } catch (error) {
-      // A connection that broke: the next one goes on where this one was.
-      if (stop.signal.aborted || !(error instanceof TypeError)) {
-        throw error;
-      }
-    } finally {
-      signal?.removeEventListener("abort", abort);
-      stop.abort();
-    }
 
-    await sleep(PAUSE_MS, signal);
+        await sleep(RECONNECT_DELAY_MS, signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        await requester.backOff(path, error, signal);
+      }
+    }
+  } finally {
+    dispose();
   }
 }
 
-async function* parse(body: ReadableStream<Uint8Array>): AsyncGenerator<{ id?: string; event?: string; data: string }, void, undefined> {
-  const reader = body.getReader();
+async function* parseEvents(
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<{ id?: string; event?: string; data: string }, void, undefined> {
   const decoder = new TextDecoder();
   let text = "";
-  for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    text += decoder.decode(part.value, { stream: true });
+  for await (const chunk of chunks) {
+    text += decoder.decode(chunk, { stream: true });
     const blocks = text.split("\n\n");
     text = blocks.pop()!;
     for (const block of blocks) {
       const fields: Record<string, string> = {};
       for (const line of block.split("\n")) {
-        const [, name, value] = /^(id|event|data): ?(.*)$/.exec(line) ?? [];
+        const [, name, value] = /^(id|event|data): ?(.*)$/s.exec(line) ?? [];
         if (name) {
           fields[name] = name in fields ? `${fields[name]}\n${value}` : value!;
         }

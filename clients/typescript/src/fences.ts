@@ -1,30 +1,38 @@
-import { type Caller, pathOf } from "./calls.js";
+import { checkExactIntegers, type Int64 } from "./arguments.js";
 import type { Schemas } from "./errors.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
-/** A program that comes too late cannot write. */
+/** A fence's state. `highest` is a `bigint` if it exceeds `Number.MAX_SAFE_INTEGER`. */
+export type Fence = Omit<Schemas["FenceReply"], "highest"> & { highest: Int64 };
+
+/** Fences track the highest fencing token for resources that cannot compare tokens themselves. */
 export class Fences {
-  readonly #caller: Caller;
+  readonly #requester: Requester;
 
   /** @internal */
-  constructor(caller: Caller) {
-    this.#caller = caller;
+  constructor(requester: Requester) {
+    this.#requester = requester;
   }
 
-  /** Passes if no later holder has passed. Ask before each write to what cannot compare tokens itself. @throws StaleToken */
-  pass(name: string, fencingToken: number): Promise<Schemas["FenceReply"]> {
-    return this.#caller.json({ method: "POST", path: pathOf("fences", name, "pass"), body: { fencingToken } });
+  /** Records the token. Call it right before each write. @throws StaleToken if a higher token has already passed. */
+  async pass(name: string, fencingToken: Int64): Promise<Fence> {
+    return this.#requester.json({ method: "POST", path: resourcePath("fences", name, "pass"), body: checkExactIntegers({ fencingToken }) });
   }
 
-  get(name: string): Promise<Schemas["FenceReply"]> {
-    return this.#caller.json({ path: pathOf("fences", name) });
+  /** Returns the highest token that has passed. */
+  async get(name: string): Promise<Fence> {
+    return this.#requester.json({ path: resourcePath("fences", name) });
   }
 
-  list(prefix = "", options: ListOptions = {}): Listing<Schemas["FenceReply"]> {
-    return this.#caller.list("/v1/fences", { prefix, ...options });
+  /** Lists the fences whose names start with `prefix`. */
+  list(prefix = "", options: ListOptions = {}): Listing<Fence> {
+    return this.#requester.list("fences", prefix, options);
   }
 
-  async remove(name: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: pathOf("fences", name) });
+  /** Deletes the fence, after which any token passes again. */
+  async remove(name: string, reason?: string): Promise<void> {
+    await this.#requester.send({ method: "DELETE", path: resourcePath("fences", name), query: { reason } });
   }
 }

@@ -1,51 +1,71 @@
-import { type Caller, pathOf, read, withQuery } from "./calls.js";
+import { checkOptions, checkString, rejectCallback } from "./arguments.js";
 import type { Schemas } from "./errors.js";
-import { follow, type ServiceEvent } from "./events.js";
-import type { HoldOptions, Holding } from "./holding.js";
-import type { Lease } from "./lease.js";
+import { type ServiceEvent, watchEvents } from "./events.js";
+import { ASSIGNMENT, checkFields, JOIN } from "./fields.js";
+import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
+import { checkLease, type Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { readJson, resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
-export type JoinOptions = Omit<HoldOptions, "waitMs"> & Omit<Schemas["JoinRequest"], "member"> & { member?: string };
+export type JoinOptions = Omit<LeaseOptions, "waitMs"> & Omit<Schemas["JoinRequest"], "member"> & { member?: string };
+export type Membership = Lease<Schemas["MemberLeaseReply"]>;
 
-/** Programs know who is there, and share the work. */
+/** Group membership and partition assignment. */
 export class Groups {
-  readonly #caller: Caller;
-  readonly #holding: Holding;
+  readonly #requester: Requester;
+  readonly #leases: LeaseManager;
   readonly #owner: string;
 
   /** @internal */
-  constructor(caller: Caller, holding: Holding, owner: string) {
-    this.#caller = caller;
-    this.#holding = holding;
+  constructor(requester: Requester, leases: LeaseManager, owner: string) {
+    this.#requester = requester;
+    this.#leases = leases;
     this.#owner = owner;
   }
 
-  /** Is a member until the lease is released. */
-  join(name: string, options: JoinOptions = {}): Promise<Lease<Schemas["MemberLeaseReply"]>> {
-    return this.#holding.acquire(pathOf("groups", name, "join"), { member: this.#owner, ...options });
+  /** Joins a group until the lease is released. Joining with the name of an existing member replaces that member. */
+  async join(name: string, options: JoinOptions = {}): Promise<Membership> {
+    rejectCallback(arguments);
+    return this.#leases.acquire(resourcePath("groups", name, "join"), { member: this.#owner, ...checkFields(options, JOIN) });
   }
 
-  /** Asks for this member's share of the work. docs/groups.md says what to do with the answer. @throws LeaseLost */
-  async assignment(lease: Lease<Schemas["MemberLeaseReply"]>, request: Omit<Schemas["AssignmentRequest"], "leaseId">): Promise<Schemas["AssignmentReply"]> {
-    return read(await this.#holding.use(lease, { path: pathOf("groups", lease.grant.name, "assignment"), body: request, waitMs: request.waitMs ?? 0 }));
+  /**
+   * Returns the member's partitions. Stop working on those in `revoked`, and pass them as `released` in the next call. With `after`, waits
+   * up to `waitMs` for a later generation.
+   * @throws LeaseLost
+   */
+  async assignment(membership: Membership, request: Omit<Schemas["AssignmentRequest"], "leaseId">): Promise<Schemas["AssignmentReply"]> {
+    const path = resourcePath("groups", checkLease(membership).grant.name, "assignment");
+    const { waitMs, ...body } = checkFields(request, ASSIGNMENT);
+    return readJson(await this.#leases.sendAsHolder(membership, { path, body, waitMs, signal: membership.signal }));
   }
 
-  /** Removes a member that does not leave by itself. Stop it first. */
+  /** Revokes a member's lease. Stop the member first, since it may not notice at once. */
   async remove(name: string, member: string, reason?: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: withQuery(pathOf("groups", name), { member, reason }) });
+    await this.#requester.send({
+      method: "DELETE",
+      path: resourcePath("groups", name),
+      query: { member: checkString("member", member), reason },
+    });
   }
 
-  /** Who is there; as soon as there are so many `members`, or a generation `after` that one, or when `waitMs` is over. */
-  get(name: string, { signal, ...until }: { members?: number; after?: number; waitMs?: number; signal?: AbortSignal } = {}): Promise<Schemas["GroupReply"]> {
-    return this.#caller.json({ path: withQuery(pathOf("groups", name), until), waitMs: until.waitMs ?? 0, signal });
+  /** Returns the members. Waits up to `waitMs` until the group has at least `members` members, or a generation later than `after`. */
+  async get(
+    name: string,
+    options: { members?: number; after?: number; waitMs?: number; signal?: AbortSignal } = {},
+  ): Promise<Schemas["GroupReply"]> {
+    const { waitMs, signal, ...query } = checkOptions(options, ["members", "after", "waitMs", "signal"]);
+    return this.#requester.json({ path: resourcePath("groups", name), query, waitMs, signal });
   }
 
-  /** The groups that have members. */
+  /** Lists the groups that have members and whose names start with `prefix`. */
   list(prefix = "", options: ListOptions = {}): Listing<Schemas["GroupReply"]> {
-    return this.#caller.list("/v1/groups", { prefix, ...options });
+    return this.#requester.list("groups", prefix, options);
   }
 
+  /** Yields the group's state and then its changes. It reconnects through outages until `signal` is aborted. */
   watch(name: string, signal?: AbortSignal): AsyncGenerator<ServiceEvent<Schemas["GroupReply"]>, void, undefined> {
-    return follow(this.#caller, pathOf("groups", name, "events"), signal);
+    return watchEvents(this.#requester, resourcePath("groups", name, "events"), signal);
   }
 }

@@ -1,8 +1,14 @@
-export type { ClientOptions, Conditions } from "./calls.js";
+export type { Int64 } from "./arguments.js";
 export { Client } from "./client.js";
 export type { ConfigValue } from "./config.js";
 export type { ConsumeOptions, Handler, Message } from "./consumer.js";
+export type { Counter, IncrementOptions, IncrementResult } from "./counters.js";
+export type { CampaignOptions, LeaderTask } from "./elections.js";
 export * from "./errors.js";
 export type { ServiceEvent } from "./events.js";
 export type { Held, Lease } from "./lease.js";
 export type { Listing, ListOptions } from "./listing.js";
+export type { LockOptions } from "./locks.js";
+export type { ClientOptions, Logger } from "./options.js";
+export type { Conditions } from "./request.js";
+export type { Transaction } from "./transactions.js";

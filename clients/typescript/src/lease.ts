@@ -1,60 +1,70 @@
-import { now } from "./clock.js";
+import { typeName } from "./arguments.js";
+import { MAX_TIMER_MS, now } from "./clock.js";
 import { LeaseLost } from "./errors.js";
-import { problemOf } from "./problems.js";
+import { hideField } from "./json.js";
+import { clientProblem } from "./problems.js";
 
-/** Timers take no more. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
-
-/** What work under a lease needs of it. Tests can pass an object of their own. */
+/** The part of a lease that protected work needs. Tests can pass their own implementation. */
 export interface Held {
-  /** Hand it to what the work writes to, so that writes of an earlier holder are refused. */
+  /** Increases with every exclusive grant. Send it with your writes, so that your storage can reject those of an earlier holder. */
   readonly fencingToken: number;
-  /** Aborted when the lease is lost, before anybody else can have what it is for. */
+  /** Aborted with a `LeaseLost` when the lease is lost. */
   readonly signal: AbortSignal;
-  /** Throws `LeaseLost` if the lease is over. */
+  /** Throws `LeaseLost` unless the lease is still held. It reads the clock, so it is correct even right after the process was paused. */
   check(): void;
 }
 
-/** What each answer says that grants a lease. */
+/** The fields common to all responses that grant a lease. */
 export interface Grant {
   leaseId: string;
   fencingToken: number;
   ttlMs: number;
 }
 
+/** The requests behind a lease's methods. */
+export interface LeaseOperations {
+  renew(lease: Lease): Promise<void>;
+  /** Never rejects. Returns false if the service reports that the lease had already ended. */
+  release(lease: Lease, remainingMs: number): Promise<boolean>;
+}
+
 /**
- * What a holder knows of its lease: until when nobody else can have what it is for. That is counted from the sending of the request that granted or renewed it, and
- * looked up on the clock each time, since the process may have been frozen. What is lost stays lost.
+ * A held lock, semaphore permit, leadership or group membership. The client renews it in the background until it is released.
+ *
+ * Its TTL is counted from when the request that granted or renewed it was sent, so the lease ends here before the service expires it.
+ * A lost lease stays lost, even if a late renewal succeeds.
  */
 export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
-  readonly #lost = new AbortController();
-  readonly #release: (remainingMs: number) => Promise<void>;
-  #released: Promise<void> | undefined;
+  readonly #controller = new AbortController();
+  readonly #operations: LeaseOperations;
+  #state: "held" | "lost" | "released" = "held";
+  #releasing: Promise<void> | undefined;
+  #lossReported = false;
   #fencingToken: number;
-  #end: number;
-  #alarm: ReturnType<typeof setTimeout> | undefined;
+  #expiresAt: number;
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** What the service answered when it granted the lease. */
+  /** The response that granted the lease. */
   readonly grant: G;
-  /** How long before its end it counts as lost. */
+  /** How long before its expiry the lease counts as lost, so that the work has time to stop. */
   readonly marginMs: number;
 
   /** @internal */
-  constructor(grant: G, marginMs: number, end: number, release: (remainingMs: number) => Promise<void>) {
-    this.grant = grant;
+  constructor(grant: G, marginMs: number, expiresAt: number, operations: LeaseOperations) {
+    this.grant = hideField(grant, "leaseId");
     this.marginMs = marginMs;
     this.#fencingToken = grant.fencingToken;
-    this.#end = end;
-    this.#release = release;
-    this.#setAlarm();
+    this.#expiresAt = expiresAt;
+    this.#operations = operations;
+    this.#scheduleExpiry();
   }
 
-  /** The secret that renews and releases it. */
+  /** The secret that renews and releases the lease. It is omitted when the lease is logged or serialized. */
   get leaseId(): string {
     return this.grant.leaseId;
   }
 
-  /** For how long a renewal makes it last. */
+  /** How long the lease lasts after each renewal. */
   get ttlMs(): number {
     return this.grant.ttlMs;
   }
@@ -64,66 +74,134 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   }
 
   get signal(): AbortSignal {
-    this.#look();
-    return this.#lost.signal;
+    if (!this.isHeld) {
+      this.#abort();
+    }
+
+    return this.#controller.signal;
   }
 
-  /** Whether work under the lease may go on. */
+  /** False once the lease has been lost or released. */
   get isHeld(): boolean {
-    return !this.signal.aborted;
+    if (this.#state === "held" && this.remainingMs <= this.marginMs) {
+      this.#state = "lost";
+      this.#abort();
+    }
+
+    return this.#state === "held";
   }
 
-  /** For how long nobody else can have it, at least. */
+  /** The minimum time until the service expires the lease, if no further renewal succeeds. */
   get remainingMs(): number {
-    return Math.max(0, this.#end - now());
+    return Math.max(0, this.#expiresAt - now());
   }
 
   check(): void {
-    this.signal.throwIfAborted();
+    if (!this.isHeld) {
+      this.#lossReported = true;
+      throw this.signal.reason;
+    }
   }
 
-  /** Lets the next one have it. Never fails: if the service is away, the lease ends by itself. */
+  /**
+   * Renews the lease now, which confirms with the service that it is still held. Renewal is automatic, so this is rarely needed.
+   * @throws LeaseLost
+   */
+  async renew(): Promise<void> {
+    this.check();
+    await this.#operations.renew(this);
+    this.check();
+  }
+
+  /** Releases the lease. It can be called repeatedly and never rejects: if the service is unreachable, the lease expires. */
   release(): Promise<void> {
-    this.#released ??= this.#release(this.finish());
-    return this.#released;
+    this.#releasing ??= this.#release();
+    return this.#releasing;
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.release();
+  /** Releases the lease. Throws `LeaseLost` if it was lost before the block ended, unless `check()` has already thrown that. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.release();
+    if (this.wasLost && !this.#lossReported) {
+      this.check();
+    }
   }
 
-  /** Takes in a renewal. Answers may overtake each other, so the latest end counts. @internal */
-  extend(end: number, fencingToken = this.#fencingToken): void {
+  /** What `console.log` prints in Node.js. @internal */
+  [Symbol.for("nodejs.util.inspect.custom")](): object {
+    return { ...this.grant, leaseId: "[redacted]", fencingToken: this.fencingToken, isHeld: this.isHeld };
+  }
+
+  /** Whether the lease ended before its holder released it. @internal */
+  get wasLost(): boolean {
+    return !this.isHeld && this.#state === "lost";
+  }
+
+  /** Records a renewal. Responses may arrive out of order, so the latest expiry wins. @internal */
+  extend(expiresAt: number, fencingToken = this.#fencingToken): void {
     if (this.isHeld) {
-      this.#end = Math.max(this.#end, end);
+      this.#expiresAt = Math.max(this.#expiresAt, expiresAt);
       this.#fencingToken = fencingToken;
     }
   }
 
-  /** The service says that it is over. @internal */
-  end(): void {
-    this.finish();
-    this.#look();
-  }
-
-  /** The holder needs it no more. Nobody is told of a loss, unless they look. @internal @returns What was left of it. */
-  finish(): number {
-    const left = this.remainingMs;
-    clearTimeout(this.#alarm);
-    this.#end = Math.min(this.#end, now());
-    return left;
-  }
-
-  #look(): void {
-    if (!this.#lost.signal.aborted && this.#end - now() <= this.marginMs) {
-      this.#lost.abort(new LeaseLost(problemOf("lease-lost", "The lease is lost: others may have what it was for.", 410)));
+  /** Records that the service no longer knows the lease. @internal */
+  markLost(): void {
+    if (this.#state === "held") {
+      this.#state = "lost";
+      this.#abort();
     }
+
+    this.#expireNow();
   }
 
-  #setAlarm(): void {
+  /** Records that the holder has given up the lease. Abort listeners are not called, because that is not a loss. @internal */
+  markReleased(): void {
     if (this.isHeld) {
-      const left = this.#end - now() - this.marginMs;
-      this.#alarm = setTimeout(() => this.#setAlarm(), Math.min(Math.max(1, left), LONGEST_TIMER_MS));
+      this.#state = "released";
+    }
+
+    this.#expireNow();
+  }
+
+  /** Records a release that the service has confirmed. A concurrent renewal may have mistaken it for a loss. @internal */
+  confirmReleased(): void {
+    this.#state = "released";
+    this.#expireNow();
+  }
+
+  async #release(): Promise<void> {
+    const { remainingMs } = this;
+    this.markReleased();
+    if (!(await this.#operations.release(this, remainingMs))) {
+      this.#state = "lost";
     }
   }
+
+  #expireNow(): void {
+    clearTimeout(this.#timer);
+    this.#expiresAt = Math.min(this.#expiresAt, now());
+  }
+
+  #abort(): void {
+    if (!this.#controller.signal.aborted) {
+      const what = this.#state === "lost" ? "has expired or was revoked" : "was released";
+      this.#controller.abort(new LeaseLost(clientProblem("lease-lost", `The lease ${what}. Another client may hold the resource.`, 410)));
+    }
+  }
+
+  #scheduleExpiry(): void {
+    if (this.isHeld) {
+      this.#timer = setTimeout(() => this.#scheduleExpiry(), Math.min(Math.max(1, this.remainingMs - this.marginMs), MAX_TIMER_MS));
+    }
+  }
+}
+
+/** @internal */
+export function checkLease<L extends Lease>(lease: L): L {
+  if (!((lease as unknown) instanceof Lease)) {
+    throw new TypeError(`Expected a Lease, but got ${typeName(lease)}.`);
+  }
+
+  return lease;
 }

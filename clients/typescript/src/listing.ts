@@ -1,32 +1,32 @@
 export interface ListOptions {
-  /** `/` lists one level of the names, like a folder. */
+  /** With `/`, lists only one level of the name hierarchy, like a directory listing. */
   delimiter?: "/";
 }
 
-/** What a page of a list has in common with all others. */
+/** One page of a list response. */
 export interface Page<T> {
   items: T[];
   next: string | null;
   prefixes?: string[];
 }
 
-/** The items of a list, for `for await`. They are read page by page, as they are asked for. */
+/** The items of a list, for use with `for await`. Pages are fetched on demand. */
 export class Listing<T> implements AsyncIterable<T> {
-  readonly #read: (after: string | undefined) => Promise<Page<T>>;
+  readonly #fetchPage: (after: string | undefined) => Promise<Page<T>>;
 
-  /** With a `delimiter`: how names begin that go on below this level. They are complete when all items were read. */
+  /** With a `delimiter`, the name prefixes one level down, like subdirectories. It is complete once all items have been read. */
   prefixes: string[] = [];
 
   /** @internal */
-  constructor(read: (after: string | undefined) => Promise<Page<T>>) {
-    this.#read = read;
+  constructor(fetchPage: (after: string | undefined) => Promise<Page<T>>) {
+    this.#fetchPage = fetchPage;
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<T, void, undefined> {
     this.prefixes = [];
     let after: string | undefined;
     do {
-      const { items, next, prefixes = [] } = await this.#read(after);
+      const { items, next, prefixes = [] } = await this.#fetchPage(after);
       this.prefixes.push(...prefixes);
       yield* items;
       after = next ?? undefined;

@@ -1,71 +1,99 @@
-import { type Caller, pathOf, read, withQuery } from "./calls.js";
+import { checkExactIntegers, checkString, rejectCallback, typeName } from "./arguments.js";
 import type { Schemas } from "./errors.js";
-import { follow, type ServiceEvent } from "./events.js";
-import type { HoldOptions, Holding } from "./holding.js";
-import type { Lease } from "./lease.js";
+import { type ServiceEvent, watchEvents } from "./events.js";
+import { checkFields, LOCK, LOCK_ENTRY, MULTI_LOCK } from "./fields.js";
+import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
+import { checkLease, type Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { readJson, resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
-export type LockOptions = HoldOptions & Omit<Schemas["AcquireRequest"], "waitMs">;
-export type LocksOptions = HoldOptions & Omit<Schemas["MultiAcquireRequest"], "waitMs" | "locks">;
+export type LockOptions = LeaseOptions & Omit<Schemas["AcquireRequest"], "waitMs">;
+export type MultiLockOptions = LeaseOptions & Omit<Schemas["MultiAcquireRequest"], "waitMs" | "locks">;
+export type LockLease = Lease<Schemas["LeaseReply"]>;
 
-/** One holder at a time, or any number of shared ones. */
+/** Distributed locks. A lock has one exclusive holder or any number of shared holders. */
 export class Locks {
-  readonly #caller: Caller;
-  readonly #holding: Holding;
+  readonly #requester: Requester;
+  readonly #leases: LeaseManager;
   readonly #owner: string;
 
   /** @internal */
-  constructor(caller: Caller, holding: Holding, owner: string) {
-    this.#caller = caller;
-    this.#holding = holding;
+  constructor(requester: Requester, leases: LeaseManager, owner: string) {
+    this.#requester = requester;
+    this.#leases = leases;
     this.#owner = owner;
   }
 
-  /** Takes a lock, and holds it until the lease is released. @throws LockHeld */
-  acquire(name: string, options: LockOptions = {}): Promise<Lease<Schemas["LeaseReply"]>> {
-    return this.#holding.acquire(pathOf("locks", name, "acquire"), { owner: this.#owner, ...options });
+  /**
+   * Acquires a lock, and renews it in the background until the lease is released.
+   * @throws LockHeld if the lock is not free within `waitMs`, which is 0 by default.
+   */
+  async acquire(name: string, options: LockOptions = {}): Promise<LockLease> {
+    rejectCallback(arguments, "client.withLock(name, callback, options)");
+    return this.#leases.acquire(resourcePath("locks", name, "acquire"), { owner: this.#owner, ...checkFields(options, LOCK) });
   }
 
-  /** Takes several locks at once, or none. Their order does not matter: callers who do so never wait for each other in a deadlock. @throws LockHeld */
-  acquireAll(locks: readonly (string | Schemas["LockToAcquire"])[], options: LocksOptions = {}): Promise<Lease<Schemas["MultiLeaseReply"]>> {
-    const request = { owner: this.#owner, ...options, locks: locks.map((one) => (typeof one === "string" ? { name: one } : one)) };
-    return this.#holding.acquire("/v1/multilocks/acquire", request);
+  /**
+   * Acquires several locks under one lease, all or none. Such calls cannot deadlock with each other, whatever the order of the names.
+   * @throws LockHeld
+   */
+  async acquireAll(
+    locks: readonly (string | Schemas["LockToAcquire"])[],
+    options: MultiLockOptions = {},
+  ): Promise<Lease<Schemas["MultiLeaseReply"]>> {
+    rejectCallback(arguments);
+    if (!Array.isArray(locks)) {
+      throw new TypeError(`locks must be an array, but got ${typeName(locks)}.`);
+    }
+
+    const entries = locks.map((lock) => (typeof lock === "object" ? checkFields(lock, LOCK_ENTRY) : { name: checkString("name", lock) }));
+    const request = { owner: this.#owner, ...checkFields(options, MULTI_LOCK), locks: entries };
+    return this.#leases.acquire("/v1/multilocks/acquire", request);
   }
 
-  /** Changes the mode of a lock that is held. The lease stays, with a new fencing token. @throws LockHeld */
-  async convert(lease: Lease<Schemas["LeaseReply"]>, mode: Schemas["LockMode"], waitMs = 0): Promise<void> {
-    const answer = await this.#holding.use(lease, { path: pathOf("locks", lease.grant.name, "convert"), body: { mode, waitMs }, waitMs });
-    const reply = read<Schemas["LeaseReply"]>(answer);
-    lease.extend(answer.sentAt + reply.waitedMs + reply.ttlMs, reply.fencingToken);
+  /**
+   * Converts a held lock between shared and exclusive mode. The lease stays the same but gets a new fencing token.
+   * @throws LockHeld if other holders remain after `waitMs`.
+   */
+  async convert(lease: LockLease, mode: Schemas["LockMode"], waitMs = 0): Promise<void> {
+    const path = resourcePath("locks", checkLease(lease).grant.name, "convert");
+    const response = await this.#leases.sendAsHolder(lease, { path, body: { mode }, waitMs, signal: lease.signal });
+    const reply = readJson<Schemas["LeaseReply"]>(response);
+    lease.extend(response.sentAt + reply.waitedMs + reply.ttlMs, reply.fencingToken);
   }
 
-  /** Releases a lock, and lets others have it at once although its `minHoldMs` is not over: the work was not done, for instance. */
-  async reopen(lease: Lease<Schemas["LeaseReply"]>): Promise<void> {
-    await this.#holding.use(lease, { path: pathOf("locks", lease.grant.name, "release"), body: { reopen: true } });
-    this.#holding.forget(lease);
+  /** Releases a lock and cancels the rest of its `minHoldMs`, for example because the job failed and another client should retry it. */
+  async reopen(lease: LockLease): Promise<void> {
+    const path = resourcePath("locks", checkLease(lease).grant.name, "release");
+    await this.#leases.sendAsHolder(lease, { path, body: { reopen: true } });
+    this.#leases.forget(lease);
   }
 
-  /** Whether a fencing token is that of a present holder. */
+  /** Returns whether the fencing token belongs to a current holder of the lock. */
   async verify(name: string, fencingToken: number): Promise<boolean> {
-    const reply = await this.#caller.json<Schemas["VerifyReply"]>({ method: "POST", path: pathOf("locks", name, "verify"), body: { fencingToken }, key: null });
-    return reply.valid;
+    const path = resourcePath("locks", name, "verify");
+    const body = checkExactIntegers({ fencingToken });
+    return (await this.#requester.json<Schemas["VerifyReply"]>({ method: "POST", path, body, idempotent: true })).valid;
   }
 
-  get(name: string): Promise<Schemas["LockReply"]> {
-    return this.#caller.json({ path: pathOf("locks", name) });
+  /** Returns the lock's holders and waiters. */
+  async get(name: string): Promise<Schemas["LockReply"]> {
+    return this.#requester.json({ path: resourcePath("locks", name) });
   }
 
-  /** The locks that are held. */
-  list(prefix = "", options: ListOptions = {}): Listing<Schemas["HeldLockReply"]> {
-    return this.#caller.list("/v1/locks", { prefix, ...options });
+  /** Lists the held locks whose names start with `prefix`. */
+  list(prefix = "", options: ListOptions = {}): Listing<Schemas["ListedLockReply"]> {
+    return this.#requester.list("locks", prefix, options);
   }
 
+  /** Yields the lock's state and then its changes. It reconnects through outages until `signal` is aborted. */
   watch(name: string, signal?: AbortSignal): AsyncGenerator<ServiceEvent<Schemas["LockReply"]>, void, undefined> {
-    return follow(this.#caller, pathOf("locks", name, "events"), signal);
+    return watchEvents(this.#requester, resourcePath("locks", name, "events"), signal);
   }
 
-  /** Takes the lock away from whoever holds it. Stop the holder first. */
+  /** Revokes the leases of all holders. Stop the holders first, since they may not notice at once. */
   async forceRelease(name: string, reason?: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: withQuery(pathOf("locks", name), { reason }) });
+    await this.#requester.send({ method: "DELETE", path: resourcePath("locks", name), query: { reason } });
   }
 }

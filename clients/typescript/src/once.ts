@@ -1,55 +1,55 @@
-import { type Caller, pathOf, read, withQuery } from "./calls.js";
-import type { Schemas } from "./errors.js";
-import type { Holding, WaitedGrant } from "./holding.js";
+import { checkCallback, checkCompleted } from "./arguments.js";
+import { checkFields, ONCE } from "./fields.js";
+import type { LeaseManager, WaitedGrant } from "./lease-manager.js";
 import type { Lease } from "./lease.js";
+import { resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
 export interface OnceOptions {
-  /** For how long the value is good. Default: that of the service. */
+  /** How long the computed value is cached. Default: 60,000. */
   ttlMs?: number;
-  /** After what time the next caller computes it, if this one dies. Default 30,000. */
+  /** How long until another client takes over the computation if this process dies. Default: 30,000. */
   leaseMs?: number;
-  /** How long to wait for another caller who computes it. Default 10,000. */
+  /** How long to wait for another client that is computing the value. Default: 10,000. */
   waitMs?: number;
+  /** Cancels the wait. */
   signal?: AbortSignal;
 }
 
-/** One program computes a value, and the others wait for it. */
+/** A single-flight cache: one client computes a value while the others wait for the result. */
 export class Once {
-  readonly #caller: Caller;
-  readonly #holding: Holding;
+  readonly #requester: Requester;
+  readonly #leases: LeaseManager;
   readonly #owner: string;
 
   /** @internal */
-  constructor(caller: Caller, holding: Holding, owner: string) {
-    this.#caller = caller;
-    this.#holding = holding;
+  constructor(requester: Requester, leases: LeaseManager, owner: string) {
+    this.#requester = requester;
+    this.#leases = leases;
     this.#owner = owner;
   }
 
-  /** The value, computed here only if nobody else has it or is about to. If `compute` fails, the next caller tries. */
+  /** Returns the cached value, or computes and stores it under a lease. If `compute` throws, the next waiting client computes it. */
   async get<T>(name: string, compute: (lease: Lease) => Promise<T> | T, options: OnceOptions = {}): Promise<T> {
-    const { ttlMs, leaseMs, waitMs = 10_000, signal } = options;
-    const body = { ttlMs: leaseMs, waitMs, owner: this.#owner };
-    const answer = await this.#holding.ask({ method: "POST", path: pathOf("once", name), body, waitMs, signal });
-    const reply = read<Schemas["OnceReply"]>(answer);
-    if (reply.role === "reader") {
-      return reply.value as T;
+    checkCallback("compute", compute);
+    const { ttlMs, leaseMs, waitMs = 10_000, signal } = checkFields(options, ONCE);
+    const path = resourcePath("once", name);
+    const request = { ttlMs: leaseMs, waitMs, owner: this.#owner, signal };
+    const { reply, lease } = await this.#leases.request<WaitedGrant & { value: T }>(path, request);
+    if (!lease) {
+      return reply.value;
     }
 
-    const lease = this.#holding.hold(reply as WaitedGrant, answer.sentAt);
-    try {
-      lease.check();
-      const value = await compute(lease);
-      await this.#holding.use(lease, { method: "PUT", path: pathOf("once", name), body: { value, ttlMs } });
-      this.#holding.forget(lease);
+    return this.#leases.run(lease, async () => {
+      const value = checkCompleted("compute", await compute(lease));
+      await this.#leases.sendAsHolder(lease, { method: "PUT", path, body: { value, ttlMs } });
+      this.#leases.forget(lease);
       return value;
-    } finally {
-      await lease.release();
-    }
+    });
   }
 
-  /** Makes the value stale: who asks next computes it anew. */
+  /** Invalidates the cached value, so that the next call computes it again. */
   async remove(name: string, reason?: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: withQuery(pathOf("once", name), { reason }) });
+    await this.#requester.send({ method: "DELETE", path: resourcePath("once", name), query: { reason } });
   }
 }

@@ -15,8 +15,10 @@ import {
   Unauthorized,
   Unavailable,
 } from "./errors.js";
+import { hideField, parseJson } from "./json.js";
+import type { HttpResponse } from "./transport.js";
 
-const CLASSES: Record<string, new (problem: any) => ServiceError> = {
+const ERRORS_BY_CODE: Record<string, new (problem: any) => ServiceError> = {
   "lock-held": LockHeld,
   "no-permits": NoPermits,
   "not-elected": NotElected,
@@ -35,25 +37,58 @@ const CLASSES: Record<string, new (problem: any) => ServiceError> = {
   unreachable: Unavailable,
 };
 
-/** What gateways say in their own words: they do not know what became of a request. */
-const CLASSES_OF_GATEWAYS: Record<number, new (problem: any) => ServiceError> = { 502: OutcomeUnknown, 503: Unavailable, 504: OutcomeUnknown };
+/** For responses from gateways, which have no problem code. */
+const ERRORS_BY_STATUS: Record<number, new (problem: any) => ServiceError> = { 502: Unavailable, 503: Unavailable, 504: Unavailable };
 
-/** A problem as the error of its type. */
-export function errorOf(problem: Schemas["Problem"]): ServiceError {
-  return new (CLASSES[problem.code] ?? CLASSES_OF_GATEWAYS[problem.status] ?? ServiceError)(problem);
+/** The codes with which the service reports that a wait elapsed before its condition was met. */
+const WAIT_TIMEOUT_CODES = new Set(["lock-held", "no-permits", "not-elected", "not-loaded", "too-few-members"]);
+
+export function toError(problem: Schemas["Problem"]): ServiceError {
+  return new (ERRORS_BY_CODE[problem.code] ?? ERRORS_BY_STATUS[problem.status] ?? ServiceError)(problem);
 }
 
-/** A problem that the client itself found. */
-export function problemOf(code: string, detail: string, status = 0): Schemas["Problem"] {
+/** A problem that the client detected itself. */
+export function clientProblem(code: string, detail: string, status = 0): Schemas["Problem"] {
   return { type: "about:blank", title: detail, status, detail, code, traceId: "" };
 }
 
-/** What stands between client and service answers in its own way, and says in a header only when to come again. */
-export function problemIn(response: Response, bytes: ArrayBuffer): Schemas["Problem"] {
-  const isOurs = response.headers.get("Content-Type")?.startsWith("application/problem+json");
-  const problem = isOurs
-    ? (JSON.parse(new TextDecoder().decode(bytes)) as Schemas["Problem"])
-    : problemOf(`http-${response.status}`, `The answer was ${response.status} ${response.statusText}`.trim(), response.status);
-  const after = Number(response.headers.get("Retry-After") ?? Number.NaN);
-  return problem.retryAfterMs === undefined && after >= 0 ? { ...problem, retryAfterMs: after * 1000 } : problem;
+/** Whether the service is unavailable or overloaded, so that the same request may succeed later. */
+export function isTransient({ code, status }: Schemas["Problem"]): boolean {
+  if (status === 429) {
+    return code !== "rate-limited";
+  }
+
+  return ["unreachable", "outcome-unknown", "idempotency-in-progress"].includes(code) || (status >= 502 && status <= 504);
+}
+
+/** Whether a request failed only because one round of a longer wait was too short. */
+export function isWaitTimeout({ code, retryAfterMs = 0 }: Schemas["Problem"], waitedInFull: boolean, remainingMs: number): boolean {
+  switch (code) {
+    case "rate-limited":
+      return retryAfterMs < remainingMs && retryAfterMs > 0;
+    // Before the end of the wait, these mean something else, for example that the barrier was broken.
+    case "barrier-incomplete":
+    case "counter-out-of-range":
+    case "not-found":
+      return waitedInFull;
+    default:
+      return WAIT_TIMEOUT_CODES.has(code);
+  }
+}
+
+/** Reads an error response. One from a proxy has no problem details, but may have a `Retry-After` header. */
+export function parseProblem(response: HttpResponse, body: Uint8Array): Schemas["Problem"] {
+  const { status } = response;
+  let problem = clientProblem(`http-${status}`, `The response had status ${status}.`, status);
+  if (response.header("Content-Type")?.startsWith("application/problem+json")) {
+    problem = { ...problem, ...(parseJson(new TextDecoder().decode(body)) as object) };
+  }
+
+  const retryAfterSeconds = Number(response.header("Retry-After"));
+  if (retryAfterSeconds >= 0) {
+    problem.retryAfterMs ??= retryAfterSeconds * 1000;
+  }
+
+  // `lost` contains lease ids, and errors end up in logs.
+  return hideField(problem, "lost");
 }

@@ -1,119 +1,165 @@
-import { type Caller, pathOf, withQuery } from "./calls.js";
-import { type ConsumeOptions, Consumer, type Handler, type Message } from "./consumer.js";
+import { checkOptions } from "./arguments.js";
+import { type ConsumeOptions, Consumer, type Handler, type Message, readMessages, returnAbandoned } from "./consumer.js";
 import type { Schemas } from "./errors.js";
+import { checkFields, DEQUEUE, MESSAGE, MESSAGE_CHANGE, NACK, QUEUE, REDRIVE } from "./fields.js";
+import type { LeaseManager } from "./lease-manager.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { pathSegment, resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
 export type EnqueueOptions = Omit<Schemas["NewMessage"], "body">;
 
-/** Work is handed over and is not lost: messages are leased, and come back unless they are acknowledged. */
+/** Work queues with at-least-once delivery. A dequeued message is leased, and is redelivered unless it is acknowledged. */
 export class Queues {
-  readonly #caller: Caller;
+  readonly #requester: Requester;
+  readonly #leases: LeaseManager;
   readonly #owner: string;
 
   /** @internal */
-  constructor(caller: Caller, owner: string) {
-    this.#caller = caller;
+  constructor(requester: Requester, leases: LeaseManager, owner: string) {
+    this.#requester = requester;
+    this.#leases = leases;
     this.#owner = owner;
   }
 
-  /** Puts a message into a queue, once, and returns its id. */
+  /** Enqueues `body` as JSON and returns the message id. The message is enqueued once, even if the request is retried. */
   async enqueue(name: string, body: unknown, options: EnqueueOptions = {}): Promise<string> {
-    return (await this.enqueueAll(name, [{ ...options, body }]))[0]!;
+    if (body === undefined) {
+      throw new TypeError("body must not be undefined. Use null for a message without content.");
+    }
+
+    return (await this.enqueueAll(name, [{ ...checkOptions(options), body }]))[0]!;
   }
 
-  /** Puts up to 100 messages into a queue, all or none. */
+  /** Enqueues up to 100 messages, all or none, and returns their ids. */
   async enqueueAll(name: string, messages: Schemas["NewMessage"][]): Promise<string[]> {
-    const reply = await this.#caller.json<Schemas["EnqueueReply"]>({ method: "POST", path: pathOf("queues", name, "enqueue"), body: { messages } });
-    return reply.messageIds!;
+    messages.forEach((message) => checkFields(message, MESSAGE));
+    return (await this.#post<Schemas["EnqueueReply"]>(name, "enqueue", { messages })).messageIds!;
   }
 
   /**
-   * Works on the messages of a queue until the signal is aborted; then it takes no further one, and waits for the handlers that are at work. A message is leased for as
-   * long as its handler works, and acknowledged when that returns. If the handler fails, the message comes back later. It may also come again after a crash: what must not
-   * be done twice needs a record of its own.
+   * Runs `handler` for each message, and retries through outages. A message is acknowledged when its handler has returned, or its promise
+   * has resolved. If the handler throws, the message is redelivered later. It may also be redelivered after a crash, so make the handler
+   * idempotent.
+   *
+   * Resolves after `options.signal` is aborted or the client is closed, once the running handlers have finished. Rejects on a permanent
+   * error, such as `Forbidden`. While it is stopping, it retries each ack or nack for at most 10 s.
    */
-  consume<T = unknown>(name: string, handler: Handler<T>, options: ConsumeOptions = {}): Promise<void> {
-    return new Consumer<T>(this.#caller, this.#owner, name, handler, options).run();
+  async consume<T = unknown>(name: string, handler: Handler<T>, options: ConsumeOptions = {}): Promise<void> {
+    await new Consumer<T>(this.#requester, this.#leases, this.#owner, name, handler, options).run();
   }
 
-  /** Leases messages without a consumer: `ack`, `nack` or `extend` them before `leaseMs` is over. */
+  /**
+   * Leases up to `max` messages, waiting up to `waitMs` for the first. Unlike `consume`, it does not extend their leases: call `ack`,
+   * `nack` or `extend` within `leaseMs`.
+   */
   async dequeue<T = unknown>(name: string, request: Schemas["DequeueRequest"] = {}, signal?: AbortSignal): Promise<Message<T>[]> {
-    const call = { method: "POST", path: pathOf("queues", name, "dequeue"), body: { owner: this.#owner, ...request }, waitMs: request.waitMs ?? 0, signal } as const;
-    return (await this.#caller.json<{ messages: Message<T>[] }>(call)).messages;
+    const { waitMs, ...body } = checkFields(request, DEQUEUE);
+    const response = await this.#requester.send({
+      method: "POST",
+      path: resourcePath("queues", name, "dequeue"),
+      body: { owner: this.#owner, ...body },
+      waitMs,
+      signal,
+      isEmpty: (response) => readMessages(response).length === 0,
+      onAbandoned: (replay) => void this.#leases.track(returnAbandoned(this.#requester, name, replay)),
+    });
+    return readMessages<T>(response);
   }
 
-  /** `lost` in the answer names leases that were over. */
-  ack(name: string, leaseIds: string[]): Promise<Schemas["AckReply"]> {
-    return this.#caller.json({ method: "POST", path: pathOf("queues", name, "ack"), body: { leaseIds } });
+  /** Acknowledges messages, which deletes them. `lost` in the result lists the leases that had already expired. */
+  async ack(name: string, leaseIds: string[]): Promise<Schemas["AckReply"]> {
+    return this.#post(name, "ack", { leaseIds });
   }
 
-  /** Gives messages back. They come again after `delayMs`, or when the queue's settings say so, and remember the `reason`. */
-  nack(name: string, leaseIds: string[], options: { delayMs?: number; reason?: string } = {}): Promise<Schemas["NackReply"]> {
-    return this.#caller.json({ method: "POST", path: pathOf("queues", name, "nack"), body: { leaseIds, ...options } });
+  /** Returns messages to the queue. They are redelivered after `delayMs`, or else after the queue's backoff. */
+  async nack(name: string, leaseIds: string[], options: { delayMs?: number; reason?: string } = {}): Promise<Schemas["NackReply"]> {
+    return this.#post(name, "nack", { leaseIds, ...checkFields(options, NACK) });
   }
 
-  extend(name: string, leaseIds: string[], leaseMs?: number): Promise<Schemas["ExtendReply"]> {
-    return this.#caller.json({ method: "POST", path: pathOf("queues", name, "extend"), body: { leaseIds, leaseMs }, key: null });
+  /** Restarts the leases of dequeued messages. */
+  async extend(name: string, leaseIds: string[], leaseMs?: number): Promise<Schemas["ExtendReply"]> {
+    return this.#requester.json({
+      method: "POST",
+      path: resourcePath("queues", name, "extend"),
+      body: { leaseIds, leaseMs },
+      idempotent: true,
+    });
   }
 
-  set(name: string, settings: Schemas["SetQueueRequest"], reason?: string): Promise<Schemas["QueueReply"]> {
-    return this.#caller.json({ method: "PUT", path: withQuery(pathOf("queues", name), { reason }), body: settings });
+  /** Sets the queue's settings, and creates the queue if necessary. */
+  async set(name: string, settings: Schemas["SetQueueRequest"], reason?: string): Promise<Schemas["QueueReply"]> {
+    const body = checkFields(settings, QUEUE);
+    return this.#requester.json({ method: "PUT", path: resourcePath("queues", name), query: { reason }, body });
   }
 
-  get(name: string): Promise<Schemas["QueueReply"]> {
-    return this.#caller.json({ path: pathOf("queues", name) });
+  /** Returns the queue's settings and message counts. */
+  async get(name: string): Promise<Schemas["QueueReply"]> {
+    return this.#requester.json({ path: resourcePath("queues", name) });
   }
 
+  /** Lists the queues whose names start with `prefix`. */
   list(prefix = "", options: ListOptions = {}): Listing<Schemas["QueueReply"]> {
-    return this.#caller.list("/v1/queues", { prefix, ...options });
+    return this.#requester.list("queues", prefix, options);
   }
 
-  /** The messages in a queue; `state` is `ready`, `delayed`, `leased` or `dead`. */
+  /** Lists messages without leasing them. `state` is `ready`, `delayed`, `leased` or `dead`; by default all are listed. */
   messages(name: string, state?: string): Listing<Schemas["QueueMessageReply"]> {
-    return this.#caller.list(pathOf("queues", name, "messages"), { state });
+    return this.#requester.pages(resourcePath("queues", name, "messages"), { state });
   }
 
-  /** A message with its last deliveries. @throws NotFound */
-  message(name: string, messageId: string): Promise<Schemas["QueueMessageReply"]> {
-    return this.#caller.json({ path: messagePath(name, messageId) });
+  /** Returns a message and its recent deliveries. @throws NotFound */
+  async message(name: string, messageId: string): Promise<Schemas["QueueMessageReply"]> {
+    return this.#requester.json({ path: messagePath(name, messageId) });
   }
 
-  /** Delivers a message at another time, also a dead letter, or with another priority. Undefined if somebody has processed it since. */
-  change(name: string, messageId: string, change: Schemas["ChangeMessageRequest"], reason?: string): Promise<Schemas["QueueMessageReply"] | undefined> {
-    return this.#caller.json({ method: "PATCH", path: messagePath(name, messageId, { reason }), body: change });
+  /** Reschedules a message or dead letter, or changes its priority. Returns undefined if the message has been processed since. */
+  async change(
+    name: string,
+    messageId: string,
+    change: Schemas["ChangeMessageRequest"],
+    reason?: string,
+  ): Promise<Schemas["QueueMessageReply"] | undefined> {
+    const body = checkFields(change, MESSAGE_CHANGE);
+    return this.#requester.json({ method: "PATCH", path: messagePath(name, messageId), query: { reason }, body });
   }
 
-  /** Removes a message; with `force` also one that a consumer has. */
+  /** Deletes a message. A leased message is deleted only with `force`. */
   async removeMessage(name: string, messageId: string, options: { force?: boolean; reason?: string } = {}): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: messagePath(name, messageId, options) });
+    await this.#requester.send({ method: "DELETE", path: messagePath(name, messageId), query: checkOptions(options, ["force", "reason"]) });
   }
 
-  /** Puts dead letters back into the queue: all, the oldest `max`, or those in `messageIds`. */
-  async redrive(name: string, { reason, ...which }: Schemas["RedriveRequest"] & { reason?: string } = {}): Promise<number> {
-    const path = withQuery(pathOf("queues", name, "redrive"), { reason });
-    return (await this.#caller.json<Schemas["RedriveReply"]>({ method: "POST", path, body: which })).redriven;
+  /** Moves dead letters back into the queue and returns their number: all of them, the oldest `max`, or those in `messageIds`. */
+  async redrive(name: string, options: Schemas["RedriveRequest"] & { reason?: string } = {}): Promise<number> {
+    const { reason, ...body } = checkFields(options, REDRIVE);
+    return (await this.#post<Schemas["RedriveReply"]>(name, "redrive", body, reason)).redriven;
   }
 
-  /** Removes all messages that are in a state. What consumers have stays. */
+  /** Deletes all messages in the given state and returns their number. Leased messages remain. */
   async purge(name: string, state: Schemas["PurgedState"], reason?: string): Promise<number> {
-    const path = withQuery(pathOf("queues", name, "purge"), { reason });
-    return (await this.#caller.json<Schemas["PurgeReply"]>({ method: "POST", path, body: { state } })).purged;
+    return (await this.#post<Schemas["PurgeReply"]>(name, "purge", { state }, reason)).purged;
   }
 
-  /** Hands out no more messages, to nobody, until `resume`. The queue takes messages all the while. */
-  pause(name: string, reason?: string): Promise<Schemas["QueueReply"]> {
-    return this.#caller.json({ method: "POST", path: withQuery(pathOf("queues", name, "pause"), { reason }) });
+  /** Stops delivery to all consumers until `resume` is called. The queue still accepts messages. */
+  async pause(name: string, reason?: string): Promise<Schemas["QueueReply"]> {
+    return this.#post(name, "pause", undefined, reason);
   }
 
-  resume(name: string, reason?: string): Promise<Schemas["QueueReply"]> {
-    return this.#caller.json({ method: "POST", path: withQuery(pathOf("queues", name, "resume"), { reason }) });
+  /** Resumes delivery after `pause`. */
+  async resume(name: string, reason?: string): Promise<Schemas["QueueReply"]> {
+    return this.#post(name, "resume", undefined, reason);
   }
 
+  /** Deletes the queue and all its messages. */
   async remove(name: string, reason?: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: withQuery(pathOf("queues", name), { reason }) });
+    await this.#requester.send({ method: "DELETE", path: resourcePath("queues", name), query: { reason } });
+  }
+
+  #post<T>(name: string, operation: string, body: object | undefined, reason?: string): Promise<T> {
+    return this.#requester.json({ method: "POST", path: resourcePath("queues", name, operation), query: { reason }, body });
   }
 }
 
-function messagePath(name: string, messageId: string, query: { force?: boolean; reason?: string | undefined } = {}): string {
-  return withQuery(`${pathOf("queues", name, "messages")}/${encodeURIComponent(messageId)}`, query);
+function messagePath(name: string, messageId: string): string {
+  return `${resourcePath("queues", name, "messages")}/${pathSegment("messageId", messageId)}`;
 }

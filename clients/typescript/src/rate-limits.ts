@@ -1,44 +1,54 @@
-import { type Caller, pathOf, withQuery } from "./calls.js";
 import type { Schemas } from "./errors.js";
+import { checkFields, TAKE, TAKE_ENTRY } from "./fields.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
-/** All programs together do something at most so often. */
+/** Rate limits that are shared by all clients. */
 export class RateLimits {
-  readonly #caller: Caller;
+  readonly #requester: Requester;
 
   /** @internal */
-  constructor(caller: Caller) {
-    this.#caller = caller;
+  constructor(requester: Requester) {
+    this.#requester = requester;
   }
 
-  /** Takes one, or `cost`, of what the limit allows; within `waitMs`, if not at once. @throws RateLimited */
-  take(name: string, request: Schemas["TakeRateLimitRequest"], signal?: AbortSignal): Promise<Schemas["TakeRateLimitReply"]> {
-    return this.#caller.json({ method: "POST", path: pathOf("rate-limits", name, "take"), body: request, waitMs: request.waitMs ?? 0, signal });
+  /** Consumes `cost` units, 1 by default. @throws RateLimited if they are not available within `waitMs`. */
+  async take(name: string, request: Schemas["TakeRateLimitRequest"], signal?: AbortSignal): Promise<Schemas["TakeRateLimitReply"]> {
+    const { waitMs, ...body } = checkFields(request, TAKE);
+    return this.#requester.json({ method: "POST", path: resourcePath("rate-limits", name, "take"), body, waitMs, signal });
   }
 
-  /** Takes of several limits, or of none. @throws RateLimited */
+  /** Consumes from several limits, all or none. @throws RateLimited */
   async takeAll(limits: Schemas["RateLimitToTake"][], signal?: AbortSignal): Promise<Schemas["TakeRateLimitReply"][]> {
-    const waitMs = Math.max(0, ...limits.map((one) => one.waitMs ?? 0));
-    const reply = await this.#caller.json<Schemas["TakeRateLimitsReply"]>({ method: "POST", path: "/v1/rate-limits/take", body: { limits }, waitMs, signal });
+    limits.forEach((limit) => checkFields(limit, TAKE_ENTRY));
+    const reply = await this.#requester.json<Schemas["TakeRateLimitsReply"]>({
+      method: "POST",
+      path: "/v1/rate-limits/take",
+      waitMs: Math.max(0, ...limits.map((limit) => limit.waitMs ?? 0)),
+      bodyWithWait: (waitMs) => ({ limits: limits.map((limit) => ({ ...limit, waitMs: Math.min(limit.waitMs ?? 0, waitMs) })) }),
+      signal,
+    });
     return reply.limits;
   }
 
-  /** Gives back what was taken and not used, in the window in which it was taken: later it would be what others have taken. */
+  /** Refunds unused units. Call it in the window in which they were taken; later it would refund what other clients have consumed. */
   async giveBack(name: string, cost = 1): Promise<void> {
-    await this.#caller.send({ method: "POST", path: pathOf("rate-limits", name, "give-back"), body: { cost } });
+    await this.#requester.send({ method: "POST", path: resourcePath("rate-limits", name, "give-back"), body: { cost } });
   }
 
-  get(name: string): Promise<Schemas["RateLimitReply"]> {
-    return this.#caller.json({ path: pathOf("rate-limits", name) });
+  /** Returns the remaining capacity without consuming any. */
+  async get(name: string): Promise<Schemas["RateLimitReply"]> {
+    return this.#requester.json({ path: resourcePath("rate-limits", name) });
   }
 
-  /** The limits of which something was taken lately. */
+  /** Lists the recently used limits whose names start with `prefix`. */
   list(prefix = "", options: ListOptions = {}): Listing<Schemas["RateLimitReply"]> {
-    return this.#caller.list("/v1/rate-limits", { prefix, ...options });
+    return this.#requester.list("rate-limits", prefix, options);
   }
 
-  /** Forgets what was taken. */
+  /** Restores the limit's full capacity. */
   async reset(name: string, reason?: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: withQuery(pathOf("rate-limits", name), { reason }) });
+    await this.#requester.send({ method: "DELETE", path: resourcePath("rate-limits", name), query: { reason } });
   }
 }

@@ -1,29 +1,47 @@
-import { type Caller, pathOf, withQuery } from "./calls.js";
 import type { Schemas } from "./errors.js";
+import { checkFields, MESSAGE, SCHEDULE } from "./fields.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
-/** Put a message into a queue at each of their times. */
+/** Schedules enqueue a message at fixed intervals or at the times of a cron expression. */
 export class Schedules {
-  readonly #caller: Caller;
+  readonly #requester: Requester;
 
   /** @internal */
-  constructor(caller: Caller) {
-    this.#caller = caller;
+  constructor(requester: Requester) {
+    this.#requester = requester;
   }
 
-  set(name: string, schedule: Schemas["SetScheduleRequest"], reason?: string): Promise<Schemas["ScheduleReply"]> {
-    return this.#caller.json({ method: "PUT", path: withQuery(pathOf("schedules", name), { reason }), body: schedule });
+  /** Creates or replaces a schedule. */
+  async set(name: string, schedule: Schemas["SetScheduleRequest"], reason?: string): Promise<Schemas["ScheduleReply"]> {
+    const body = checkFields(schedule, SCHEDULE);
+    checkFields(body.message ?? {}, MESSAGE);
+    return this.#requester.json({ method: "PUT", path: resourcePath("schedules", name), query: { reason }, body });
   }
 
-  get(name: string): Promise<Schemas["ScheduleReply"]> {
-    return this.#caller.json({ path: pathOf("schedules", name) });
+  /** Returns the schedule and its next run time. @throws NotFound */
+  async get(name: string): Promise<Schemas["ScheduleReply"]> {
+    return this.#requester.json({ path: resourcePath("schedules", name) });
   }
 
+  /** Lists the schedules whose names start with `prefix`. */
   list(prefix = "", options: ListOptions = {}): Listing<Schemas["ScheduleReply"]> {
-    return this.#caller.list("/v1/schedules", { prefix, ...options });
+    return this.#requester.list("schedules", prefix, options);
   }
 
+  /** Stops the schedule until `resume` is called. */
+  async pause(name: string, reason?: string): Promise<Schemas["ScheduleReply"]> {
+    return this.#requester.json({ method: "POST", path: resourcePath("schedules", name, "pause"), query: { reason } });
+  }
+
+  /** Continues with the next future run. Runs that fell into the pause are dropped. */
+  async resume(name: string, reason?: string): Promise<Schemas["ScheduleReply"]> {
+    return this.#requester.json({ method: "POST", path: resourcePath("schedules", name, "resume"), query: { reason } });
+  }
+
+  /** Deletes the schedule. Messages that it has already enqueued remain. */
   async remove(name: string, reason?: string): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: withQuery(pathOf("schedules", name), { reason }) });
+    await this.#requester.send({ method: "DELETE", path: resourcePath("schedules", name), query: { reason } });
   }
 }

@@ -1,49 +1,64 @@
-import { type Caller, pathOf, withQuery } from "./calls.js";
+import { checkOptions, rejectCallback } from "./arguments.js";
 import type { Schemas } from "./errors.js";
-import { follow, type ServiceEvent } from "./events.js";
-import type { HoldOptions, Holding } from "./holding.js";
+import { type ServiceEvent, watchEvents } from "./events.js";
+import { checkFields, PERMITS, SEMAPHORE } from "./fields.js";
+import type { LeaseManager, LeaseOptions } from "./lease-manager.js";
 import type { Lease } from "./lease.js";
 import type { Listing, ListOptions } from "./listing.js";
+import { resourcePath } from "./request.js";
+import type { Requester } from "./requester.js";
 
-export type PermitOptions = HoldOptions & Omit<Schemas["AcquirePermitsRequest"], "waitMs">;
+export type PermitOptions = LeaseOptions & Omit<Schemas["AcquirePermitsRequest"], "waitMs">;
 
-/** At most so many holders at a time; or a pool, of whose members each holder gets its own. */
+/** Counting semaphores. A pool is a semaphore whose permits have names, so that each holder knows which ones it has. */
 export class Semaphores {
-  readonly #caller: Caller;
-  readonly #holding: Holding;
+  readonly #requester: Requester;
+  readonly #leases: LeaseManager;
   readonly #owner: string;
 
   /** @internal */
-  constructor(caller: Caller, holding: Holding, owner: string) {
-    this.#caller = caller;
-    this.#holding = holding;
+  constructor(requester: Requester, leases: LeaseManager, owner: string) {
+    this.#requester = requester;
+    this.#leases = leases;
     this.#owner = owner;
   }
 
-  /** Takes permits, one unless `permits` says more. The lease's `grant.members` are those of a pool. @throws NoPermits */
-  acquire(name: string, options: PermitOptions = {}): Promise<Lease<Schemas["PermitLeaseReply"]>> {
-    return this.#holding.acquire(pathOf("semaphores", name, "acquire"), { owner: this.#owner, ...options });
+  /**
+   * Acquires `permits` permits, 1 by default, and renews them until the lease is released. For a pool, `lease.grant.members` names them.
+   * @throws NoPermits if too few are free within `waitMs`.
+   */
+  async acquire(name: string, options: PermitOptions = {}): Promise<Lease<Schemas["PermitLeaseReply"]>> {
+    rejectCallback(arguments);
+    return this.#leases.acquire(resourcePath("semaphores", name, "acquire"), { owner: this.#owner, ...checkFields(options, PERMITS) });
   }
 
-  /** Sets how many permits there are, or the members of a pool. */
-  set(name: string, settings: Schemas["SetSemaphoreRequest"], reason?: string): Promise<Schemas["SemaphoreReply"]> {
-    return this.#caller.json({ method: "PUT", path: withQuery(pathOf("semaphores", name), { reason }), body: settings });
+  /** Creates or updates a semaphore, with either a `limit` or the `members` of a pool. */
+  async set(name: string, settings: Schemas["SetSemaphoreRequest"], reason?: string): Promise<Schemas["SemaphoreReply"]> {
+    const body = checkFields(settings, SEMAPHORE);
+    return this.#requester.json({ method: "PUT", path: resourcePath("semaphores", name), query: { reason }, body });
   }
 
-  get(name: string): Promise<Schemas["SemaphoreReply"]> {
-    return this.#caller.json({ path: pathOf("semaphores", name) });
+  /** Returns the semaphore's limit, holders and waiters. */
+  async get(name: string): Promise<Schemas["SemaphoreReply"]> {
+    return this.#requester.json({ path: resourcePath("semaphores", name) });
   }
 
+  /** Lists the semaphores whose names start with `prefix`. */
   list(prefix = "", options: ListOptions = {}): Listing<Schemas["SemaphoreReply"]> {
-    return this.#caller.list("/v1/semaphores", { prefix, ...options });
+    return this.#requester.list("semaphores", prefix, options);
   }
 
+  /** Yields the semaphore's state and then its changes. It reconnects through outages until `signal` is aborted. */
   watch(name: string, signal?: AbortSignal): AsyncGenerator<ServiceEvent<Schemas["SemaphoreReply"]>, void, undefined> {
-    return follow(this.#caller, pathOf("semaphores", name, "events"), signal);
+    return watchEvents(this.#requester, resourcePath("semaphores", name, "events"), signal);
   }
 
-  /** Removes a semaphore; with `force` also one that is held. */
+  /** Deletes an unused semaphore. With `force`, also deletes one that is in use and revokes its leases. */
   async remove(name: string, options: { force?: boolean; reason?: string } = {}): Promise<void> {
-    await this.#caller.send({ method: "DELETE", path: withQuery(pathOf("semaphores", name), options) });
+    await this.#requester.send({
+      method: "DELETE",
+      path: resourcePath("semaphores", name),
+      query: checkOptions(options, ["force", "reason"]),
+    });
   }
 }

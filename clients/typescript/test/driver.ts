@@ -1,4 +1,4 @@
-// Plays steps of clients/conformance: reads them from standard input, and answers each in a line of JSON.
+// The driver for clients/conformance. It reads steps from standard input and prints one line of JSON for each.
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,10 +11,16 @@ const leases = new Map<string, Lease>();
 
 async function play(step: Step, signal: AbortSignal): Promise<object | undefined> {
   const { name, key, ttlMs = 30_000, waitMs = 0 } = step;
-  const options = { ttlMs, waitMs, signal };
+  const options = { ttlMs, waitMs: step.waitForever ? Infinity : waitMs, signal };
   switch (step.do) {
     case "open":
-      client = new Client({ ...step, url: step.urls });
+      client = new Client({
+        url: step.urls,
+        key,
+        owner: step.owner,
+        retryTimeoutMs: step.retryTimeoutMs,
+        retryTooManyRequests: step.retryTooManyRequests,
+      });
       return;
     case "close":
       return void (await client.close());
@@ -58,7 +64,7 @@ async function play(step: Step, signal: AbortSignal): Promise<object | undefined
     }
   }
 
-  throw new Error(`Nobody knows how to ${step.do}.`);
+  throw new Error(`Unknown step: ${step.do}`);
 }
 
 function keep(name: string, lease: Lease): object {
@@ -77,20 +83,20 @@ async function work(step: Step, count: number, fail: number): Promise<unknown[]>
 
     await sleep(step.busyMs ?? 0);
     if (calls <= fail) {
-      throw new Error("This one was to fail.");
+      throw new Error("Scripted failure.");
     }
   };
-  await client.queues.consume(step.name, handle, { leaseMs: step.leaseMs ?? 30_000, retryDelayMs: 100, signal: stop.signal });
+  await client.queues.consume(step.name, handle, { leaseMs: step.leaseMs ?? 30_000, retryDelayMs: step.retryDelayMs, signal: stop.signal });
   return bodies;
 }
 
 for await (const line of createInterface(process.stdin)) {
   const step: Step = JSON.parse(line);
   const signal = step.cancelAfterMs ? AbortSignal.timeout(step.cancelAfterMs) : new AbortController().signal;
-  const answer = await play(step, signal).catch((error: Error) =>
+  const response = await play(step, signal).catch((error: Error) =>
     error instanceof ServiceError
       ? { error: error.constructor.name, code: error.code, retryAfterMs: error.problem.retryAfterMs }
       : { error: signal.aborted ? "Cancelled" : error.name },
   );
-  console.log(JSON.stringify(answer ?? {}));
+  console.log(JSON.stringify(response ?? {}, (_, value) => (typeof value === "bigint" ? Number(value) : value)));
 }

@@ -5,30 +5,31 @@ import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Client } from "lockservice";
+import { recorder } from "./fakes.js";
 import { eventually, Proxy, type Service } from "./service.js";
 
 export function testFaults({ url }: Service): void {
-  test("What was done is not done again when its answers are lost", async () => {
+  test("a write is applied once when its responses are lost", async () => {
     const proxy = new Proxy(url);
     await using client = new Client({ url: await proxy.listen() });
-    proxy.loses = 2;
-    const lease = await client.lock("lost-answer");
+    proxy.responsesToDrop = 2;
+    const lease = await client.lock("lost-response");
     assert.equal(lease.isHeld, true);
     assert.equal(new Set(proxy.requests.map((one) => one.key)).size, 1);
     assert(proxy.requests.length >= 3);
-    proxy.loses = 2;
-    assert.equal((await client.counters.increment("lost-answer")).value, 1);
-    assert.equal((await client.counters.get("lost-answer")).value, 1);
+    proxy.responsesToDrop = 2;
+    assert.equal((await client.counters.increment("lost-response")).value, 1n);
+    assert.equal((await client.counters.get("lost-response")).value, 1n);
     await client.close();
     proxy.close();
   });
 
-  test("A lease is counted from the sending, however late the answer is", async () => {
+  test("a lease is counted from the request, not from a late response", async () => {
     const proxy = new Proxy(url);
     await using client = new Client({ url: await proxy.listen() });
     proxy.delayMs = 1_500;
     const start = performance.now();
-    const lease = await client.lock("late-answer", { ttlMs: 60_000 });
+    const lease = await client.lock("late-response", { ttlMs: 60_000 });
     const took = performance.now() - start;
     assert(took >= 1_500);
     assert(lease.remainingMs <= 60_000 - 1_400, `${lease.remainingMs} ms are left after ${took} ms.`);
@@ -37,7 +38,7 @@ export function testFaults({ url }: Service): void {
     proxy.close();
   });
 
-  test("A holder that was frozen for longer than its lease knows that it is lost", async () => {
+  test("a holder that was paused beyond its TTL sees the lease as lost", async () => {
     await using client = new Client({ url });
     const holder = spawn(process.execPath, [fileURLToPath(new URL("holder.js", import.meta.url))], {
       env: { ...process.env, LOCKSERVICE_URL: url },
@@ -52,7 +53,7 @@ export function testFaults({ url }: Service): void {
     assert.equal((await lines.next()).value, "lost");
   });
 
-  test("A lock that is granted to a caller who has just given up is given back", async () => {
+  test("a lock that is granted as the caller cancels is released", async () => {
     const proxy = new Proxy(url);
     await using client = new Client({ url: await proxy.listen() });
     await using other = new Client({ url });
@@ -68,72 +69,79 @@ export function testFaults({ url }: Service): void {
     proxy.close();
   });
 
-  test("When an instance hangs, leases are renewed by the next one", async () => {
+  test("renewals fail over when an instance hangs", async () => {
     const proxy = new Proxy(url);
     await using client = new Client({ url: [await proxy.listen(), url] });
     const start = performance.now();
     await using lease = await client.lock("hanging", { ttlMs: 12_000 });
     assert.equal(proxy.requests.length, 1);
     proxy.delayMs = 60_000;
-    await eventually("the lease would have ended without renewals", () => {
+    await eventually("the first TTL has elapsed", () => {
       lease.check();
       return performance.now() > start + 12_000;
     });
     proxy.close();
   });
 
-  test("Who waits at an instance that hangs gets the lock from the next one", async () => {
+  test("an unlimited wait fails over when an instance hangs", async () => {
     const proxy = new Proxy(url);
     await using holder = new Client({ url });
-    await using waiter = new Client({ url: [await proxy.listen(), url] });
+    await using waiter = new Client({ url: [await proxy.listen(), url], attemptTimeoutMs: 1_000 });
     const lease = await holder.lock("stuck", { ttlMs: 3_600_000 });
     proxy.delayMs = 3_600_000;
     const waiting = waiter.lock("stuck", { waitMs: Infinity });
-    await eventually("somebody waits", async () => (await holder.locks.get("stuck")).queueLength === 1);
+    await eventually("the waiter is queued", async () => (await holder.locks.get("stuck")).queueLength === 1);
     await lease.release();
     assert.equal((await waiting).isHeld, true);
     await waiter.close();
     proxy.close();
   });
 
-  test("A lease that is nearly over when its answer comes is given back, and asked for anew", async () => {
+  test("a lease that has almost expired on arrival is released and acquired again", async () => {
     const proxy = new Proxy(url);
     await using client = new Client({ url: await proxy.listen() });
     proxy.delayMs = 4_500;
     const acquiring = client.lock("too-late", { ttlMs: 5_000 });
-    await eventually("the lock was granted", async () => (await fetch(`${url}/v1/locks/too-late`).then((answer) => answer.json())).held);
-    await eventually("the answer has come", () => proxy.requests.length > 1);
+    await eventually(
+      "the lock was granted",
+      async () => (await fetch(`${url}/v1/locks/too-late`).then((response) => response.json())).held,
+    );
+    await eventually("the response has arrived", () => proxy.requests.length > 1);
     proxy.delayMs = 0;
-    await using lease = await acquiring;
+    const lease = await acquiring;
     assert.equal(lease.isHeld, true);
     await client.close();
     proxy.close();
   });
 }
 
-/** These touch what all others use: the service, and the clock of this process. */
-export function testFaultsOfAll(service: Service): void {
+/** These tests restart the service or change the clock, so they cannot run concurrently with the others. */
+export function testGlobalFaults(service: Service): void {
   const { url } = service;
 
-  test("A holder whose machine slept for longer than its lease knows that it is lost", { skip: os.platform() !== "linux" }, async (context) => {
-    await using client = new Client({ url });
-    await using lease = await client.lock("slept", { ttlMs: 3_600_000 });
-    assert.equal(lease.isHeld, true);
-    const awake = os.uptime;
-    context.mock.method(os, "uptime", () => awake() + 3_600);
-    assert.equal(lease.isHeld, false);
-  });
+  test(
+    "a holder whose machine was suspended beyond the TTL sees the lease as lost",
+    { skip: os.platform() !== "linux" },
+    async (context) => {
+      await using client = new Client({ url });
+      const lease = await client.lock("slept", { ttlMs: 3_600_000 });
+      assert.equal(lease.isHeld, true);
+      const awake = os.uptime;
+      context.mock.method(os, "uptime", () => awake() + 3_600);
+      assert.equal(lease.isHeld, false);
+    },
+  );
 
-  test("A lock outlives a crash of the service, and so does the wait for it", async () => {
-    await using client = new Client({ url: ["http://127.0.0.1:1", url], retryTimeoutMs: 90_000 });
+  test("a held lock and a waiter survive a crash of the service", async () => {
+    await using client = new Client({ url: ["http://127.0.0.1:1", url], retryTimeoutMs: 90_000, logger: recorder() });
     const lease = await client.lock("crash", { ttlMs: 120_000 });
     const waiting = client.lock("crash", { waitMs: 60_000 });
-    await eventually("somebody waits", async () => (await client.locks.get("crash")).queueLength === 1);
+    await eventually("the waiter is queued", async () => (await client.locks.get("crash")).queueLength === 1);
     await service.kill();
     const counted = client.counters.increment("crash");
     await service.start();
     lease.check();
-    assert.equal((await counted).value, 1);
+    assert.equal((await counted).value, 1n);
     assert.equal((await client.locks.get("crash")).holders[0]?.fencingToken, lease.fencingToken);
     await lease.release();
     assert((await waiting).fencingToken > lease.fencingToken);

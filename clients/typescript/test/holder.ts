@@ -1,11 +1,11 @@
-// Holds a lock, and tells whether it does whenever it gets a line.
+// Acquires a lock, and prints whether it is held: at the start, and again after a line on standard input.
 import { createInterface } from "node:readline";
 import { Client } from "lockservice";
 
 const lease = await new Client().lock("frozen", { ttlMs: 5_000 });
-const tell = () => console.log(lease.isHeld ? "held" : "lost");
-tell();
+const report = () => console.log(lease.isHeld ? "held" : "lost");
+report();
 createInterface(process.stdin).once("line", () => {
-  tell();
+  report();
   process.exit();
 });

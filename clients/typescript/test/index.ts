@@ -1,22 +1,35 @@
-// One process for all tests, so that they share one service.
+// All tests run in one process, so that they can share one service.
 import { after, describe } from "node:test";
+import { testArguments } from "./arguments.js";
 import { testCalls } from "./calls.js";
-import { testFaults, testFaultsOfAll } from "./faults.js";
+import { testCleanup } from "./cleanup.js";
+import { testFaults, testGlobalFaults } from "./faults.js";
+import { testLeaders } from "./leaders.js";
 import { testLocks } from "./locks.js";
 import { testPackage } from "./package.js";
 import { testPrimitives } from "./primitives.js";
 import { testQueues } from "./queues.js";
 import { Service } from "./service.js";
+import { testProxies, testTransport } from "./transport.js";
+import { testValues } from "./values.js";
+import { testWaits } from "./waits.js";
 
 const service = await Service.start();
 after(() => service.end());
-describe("a scripted service", testCalls);
-// They wait more than they work, the first ones most of all.
-describe("the service", { concurrency: 8 }, () => {
+describe("with a fake service", testCalls);
+describe("invalid arguments", testArguments);
+describe("proxy variables", testProxies);
+// These tests spend most of their time waiting, so they run concurrently.
+describe("the service", { concurrency: 16 }, () => {
   testPackage(service);
   testFaults(service);
+  testCleanup(service);
+  testWaits();
+  testTransport();
   testLocks(service);
+  testLeaders(service);
+  testValues(service);
   testPrimitives(service);
   testQueues(service);
 });
-describe("what happens to all", () => testFaultsOfAll(service));
+describe("with exclusive use of the service and the clock", () => testGlobalFaults(service));

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
+import { hostname } from "node:os";
 import { test } from "node:test";
 import { Client, LeaseLost, LockHeld } from "lockservice";
 import { eventually, type Service } from "./service.js";
 
 export function testLocks({ url }: Service): void {
-  test("A lock is held in its block, and free after it, however that ends", async () => {
+  test("await using releases the lock when the block throws", async () => {
     await using client = new Client({ url, owner: "ann" });
     await assert.rejects(async () => {
       await using lease = await client.lock("block", { ttlMs: 30_000 });
@@ -15,7 +16,7 @@ export function testLocks({ url }: Service): void {
     assert.equal((await client.locks.get("block")).held, false);
   });
 
-  test("Who does not get a lock is told who holds it", async () => {
+  test("LockHeld lists the current holders", async () => {
     await using client = new Client({ url, owner: "ann" });
     await using lease = await client.lock("taken", { metadata: { job: "42" } });
     await assert.rejects(client.lock("taken", { owner: "bob" }), (error) => {
@@ -26,41 +27,41 @@ export function testLocks({ url }: Service): void {
     });
   });
 
-  test("A waiter gets the lock when it is released, with a higher fencing token", async () => {
+  test("a waiter gets a released lock with a higher fencing token", async () => {
     await using client = new Client({ url });
     const first = await client.lock("handover");
     const waiting = client.lock("handover", { waitMs: Infinity });
-    await eventually("somebody waits", async () => (await client.locks.get("handover")).queueLength === 1);
+    await eventually("the waiter is queued", async () => (await client.locks.get("handover")).queueLength === 1);
     await first.release();
     await using second = await waiting;
     assert(second.fencingToken > first.fencingToken);
     assert.equal(first.isHeld, false);
   });
 
-  test("A lock is renewed for as long as it is held", async () => {
+  test("a held lock is renewed beyond its TTL", async () => {
     await using client = new Client({ url });
     const start = performance.now();
     await using lease = await client.lock("long", { ttlMs: 10_000 });
-    await eventually("the lease would have ended without renewals", () => {
+    await eventually("the first TTL has elapsed", () => {
       lease.check();
       return performance.now() > start + 11_000;
     });
     assert.equal((await client.locks.get("long")).holders[0]?.fencingToken, lease.fencingToken);
   });
 
-  test("A holder hears at once that the lock was taken away", async () => {
+  test("a force-released lease is reported before its next renewal", async () => {
     await using client = new Client({ url });
-    const lease = await client.lock("broken", { ttlMs: 3_600_000 });
-    // The stream begins when the lock is held for a second. The next renewal would come after twenty minutes.
-    await eventually("the holder was told", async () => {
-      await client.locks.forceRelease("broken", "a test");
+    const lease = await client.lock("revoked", { ttlMs: 3_600_000 });
+    // The revocation stream opens after one second. The next regular renewal would come after twenty minutes.
+    await eventually("the holder is notified", async () => {
+      await client.locks.forceRelease("revoked", "a test");
       return lease.signal.aborted;
     });
     assert(lease.signal.reason instanceof LeaseLost);
     assert.throws(() => lease.check(), LeaseLost);
   });
 
-  test("A lock stays closed after its release, unless it is opened again", async () => {
+  test("minHoldMs keeps a released lock unavailable unless it is reopened", async () => {
     await using client = new Client({ url });
     const first = await client.lock("daily", { minHoldMs: 3_600_000 });
     await client.locks.reopen(first);
@@ -70,7 +71,7 @@ export function testLocks({ url }: Service): void {
     await assert.rejects(client.lock("daily"), LockHeld);
   });
 
-  test("Several locks are taken together, and a shared one becomes exclusive", async () => {
+  test("acquireAll takes several locks, and convert upgrades a shared lock", async () => {
     await using client = new Client({ url });
     await using both = await client.locks.acquireAll(["b", { name: "a", mode: "shared" }]);
     assert.deepEqual(both.grant.locks.map((one) => one.name).sort(), ["a", "b"]);
@@ -80,5 +81,57 @@ export function testLocks({ url }: Service): void {
     await client.locks.convert(shared, "exclusive");
     assert(shared.fencingToken > token);
     await assert.rejects(client.lock("c", { mode: "shared" }), LockHeld);
+  });
+
+  test("withLock returns the callback's result or error, and releases the lock", async () => {
+    await using client = new Client({ url });
+    assert.equal(await client.withLock("with", (lease) => client.locks.verify("with", lease.fencingToken)), true);
+    await assert.rejects(
+      client.withLock("with", () => Promise.reject(new RangeError("failed"))),
+      RangeError,
+    );
+    assert.equal((await client.locks.get("with")).held, false);
+  });
+
+  test("withLock and await using throw LeaseLost if the lock was lost inside the block", async () => {
+    await using client = new Client({ url });
+    await assert.rejects(
+      client.withLock("lost-inside", () => client.locks.forceRelease("lost-inside")),
+      LeaseLost,
+    );
+    await assert.rejects(async () => {
+      await using _ = await client.lock("lost-inside");
+      await client.locks.forceRelease("lost-inside");
+    }, LeaseLost);
+  });
+
+  test("a lock that a transaction releases inside withLock does not count as lost", async () => {
+    await using client = new Client({ url });
+    await client.withLock("transacted", ({ leaseId }) => client.transaction({ then: [{ release: { leaseId } }] }));
+  });
+
+  test("renew succeeds while the lock is held and throws LeaseLost after it was revoked", async () => {
+    await using client = new Client({ url });
+    const lease = await client.lock("manual");
+    await lease.renew();
+    await client.locks.forceRelease("manual");
+    await assert.rejects(lease.renew(), LeaseLost);
+  });
+
+  test("close aborts the signals of held leases and cancels waiters", async () => {
+    const client = new Client({ url });
+    const { signal } = await client.lock("closing");
+    const waiting = assert.rejects(client.lock("closing", { waitMs: Infinity }), /client is closed/);
+    await eventually("the waiter is queued", async () => (await client.locks.get("closing")).queueLength === 1);
+    await client.close();
+    await waiting;
+    assert(signal.aborted);
+    assert.equal((await client.locks.get("closing")).held, false);
+    await assert.rejects(client.lock("closing"), /client is closed/);
+  });
+
+  test("the default owner is host:pid", async () => {
+    await using client = new Client(url);
+    assert.equal((await client.lock("owner")).grant.owner, `${hostname()}:${process.pid}`);
   });
 }

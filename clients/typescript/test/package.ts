@@ -1,30 +1,61 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { Service } from "./service.js";
 
-/** From test/dist. */
+/** The package root, relative to test/dist. */
 const PACKAGE = fileURLToPath(new URL("../..", import.meta.url));
 
 export function testPackage({ url }: Service): void {
-  test("A new project installs the package, and the first example of its README holds a lock", async () => {
+  test("the README's programs compile and run in a new project", async () => {
     const project = mkdtempSync(join(tmpdir(), "lockservice-project-"));
     const run = async (program: string, ...more: string[]) => (await promisify(execFile)(program, more, { cwd: project })).stdout;
     try {
       const [{ filename }] = JSON.parse(await run("npm", "pack", "--json", "--ignore-scripts", PACKAGE));
       writeFileSync(join(project, "package.json"), '{ "type": "module" }');
-      await run("npm", "install", "--offline", "--no-audit", "--no-fund", `./${filename}`);
-      const example = /```ts\n(.*?)```/s.exec(readFileSync(join(PACKAGE, "README.md"), "utf8"))![1]!;
-      writeFileSync(join(project, "main.ts"), example.replace("http://localhost:8080", url));
-      const types = ["--strict", "--module", "nodenext", "--target", "es2022", "--lib", "es2022,dom,esnext.disposable"];
-      await run(process.execPath, createRequire(import.meta.url).resolve("typescript/bin/tsc"), ...types, "main.ts");
-      assert.match(await run(process.execPath, "main.js"), /^Nobody else writes the report now\. My token is \d+\.\n$/);
+      await run("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", `./${filename}`);
+      const readme = readFileSync(join(PACKAGE, "README.md"), "utf8");
+      const programs = [...readme.matchAll(/```js\n(import .*?)```/gs)].map((match) => match[1]!.replace("http://localhost:8080", url));
+      assert.equal(programs.length, 3);
+      const files = programs.map((program, index) => {
+        writeFileSync(join(project, `${index}.js`), program);
+        return `${index}.js`;
+      });
+
+      // Type-check the first program against the published declarations, without the types of Node.js.
+      const options = [
+        "--noEmit",
+        "--checkJs",
+        "--strict",
+        "--skipDefaultLibCheck",
+        "--module",
+        "nodenext",
+        "--lib",
+        "es2022,dom,esnext.disposable",
+      ];
+      await run(process.execPath, createRequire(import.meta.url).resolve("typescript/bin/tsc"), ...options, files[0]!);
+      assert.match(await run(process.execPath, files[0]!), /^Fencing token \d+\nInvoice 1\n$/);
+
+      // The leader and the worker run until SIGTERM, and must then exit by themselves.
+      for (const [file, expected] of [
+        [files[1]!, /^Leading in term \d+/],
+        [files[2]!, /^Sending invoice 1/],
+      ] as const) {
+        const child = spawn(process.execPath, [file], { cwd: project, stdio: ["ignore", "pipe", "inherit"] });
+        const exit = once(child, "exit");
+        const { value: line } = await createInterface(child.stdout)[Symbol.asyncIterator]().next();
+        child.kill("SIGTERM");
+        assert.match(line, expected);
+        assert.deepEqual(await exit, [0, null]);
+      }
     } finally {
       rmSync(project, { recursive: true });
     }

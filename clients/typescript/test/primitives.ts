@@ -15,9 +15,9 @@ export function testPrimitives({ url }: Service): void {
     return read;
   }
 
-  test("A semaphore has as many holders as permits", async () => {
+  test("a semaphore admits as many holders as it has permits", async () => {
     await client.semaphores.set("slots", { limit: 2 });
-    await using _ = await client.semaphores.acquire("slots");
+    await client.semaphores.acquire("slots");
     const second = await client.semaphores.acquire("slots");
     await assert.rejects(client.semaphores.acquire("slots"), NoPermits);
     await second.release();
@@ -25,22 +25,25 @@ export function testPrimitives({ url }: Service): void {
     await client.semaphores.remove("slots", { force: true, reason: "a test" });
   });
 
-  test("A holder of a pool gets a member of its own", async () => {
+  test("a pool assigns a member to each holder", async () => {
     await client.semaphores.set("gpus", { members: ["gpu-0"] });
     await using lease = await client.semaphores.acquire("gpus");
     assert.deepEqual(lease.grant.members, ["gpu-0"]);
-    assert.deepEqual((await all(client.semaphores.list("gpus"))).map((one) => one.name), ["gpus"]);
+    assert.deepEqual(
+      (await all(client.semaphores.list("gpus"))).map((one) => one.name),
+      ["gpus"],
+    );
   });
 
-  test("A leader is seen by all, and hands over", async () => {
+  test("a leader is visible to others and can resign to a successor", async () => {
     const leader = await client.elections.campaign("importer", { value: { port: 1 } });
     await assert.rejects(client.elections.campaign("importer", { candidate: "bob" }), NotElected);
     await client.elections.proclaim(leader, { port: 2 });
     assert.deepEqual((await client.elections.get("importer")).leader?.value, { port: 2 });
     const next = client.elections.campaign("importer", { candidate: "bob", waitMs: 60_000 });
-    await eventually("bob stands", async () => (await client.elections.get("importer")).candidates.length > 0);
+    await eventually("bob is a candidate", async () => (await client.elections.get("importer")).candidates.length > 0);
     await client.elections.resign(leader, "bob");
-    await using bob = await next;
+    const bob = await next;
     assert(bob.fencingToken > leader.fencingToken);
     assert.equal(leader.isHeld, false);
     assert.equal((await client.elections.get("importer", { after: leader.fencingToken, waitMs: 60_000 })).leader?.candidate, "bob");
@@ -48,46 +51,57 @@ export function testPrimitives({ url }: Service): void {
     assert.equal((await client.elections.get("importer")).leader, null);
   });
 
-  test("Members of a group share its work", async () => {
-    await using member = await client.groups.join("resizers", { data: { port: 1 } });
-    assert.deepEqual((await client.groups.get("resizers", { members: 1, waitMs: 60_000 })).members.map((one) => one.member), ["ann"]);
+  test("a group assigns partitions to its members", async () => {
+    const member = await client.groups.join("resizers", { data: { port: 1 } });
+    assert.deepEqual(
+      (await client.groups.get("resizers", { members: 1, waitMs: 60_000 })).members.map((one) => one.member),
+      ["ann"],
+    );
     const { assigned } = await client.groups.assignment(member, { partitions: 4 });
-    assert.deepEqual(assigned.map((one) => one.partition), [0, 1, 2, 3]);
+    assert.deepEqual(
+      assigned.map((one) => one.partition),
+      [0, 1, 2, 3],
+    );
     await client.groups.remove("resizers", "ann", "a test");
     assert.deepEqual((await client.groups.get("resizers")).members, []);
   });
 
-  test("A barrier lets all go on together", async () => {
+  test("a barrier releases all participants in one generation", async () => {
     await assert.rejects(client.barriers.arrive("start", { parties: 2, waitMs: 1 }), BarrierIncomplete);
-    const replies = await Promise.all(["a", "b"].map((participant) => client.barriers.arrive("start", { participant, parties: 2, waitMs: 60_000 })));
+    const replies = await Promise.all(
+      ["a", "b"].map((participant) => client.barriers.arrive("start", { participant, parties: 2, waitMs: 60_000 })),
+    );
     assert.equal(replies[0]!.generation, replies[1]!.generation);
   });
 
-  test("A counter is changed on condition, and waited for", async () => {
+  test("a counter supports conditional writes and waiting for a value", async () => {
     await client.counters.set("tickets", 5, { ifNoneMatch: "*" });
     await assert.rejects(client.counters.set("tickets", 6, { ifNoneMatch: "*" }), PreconditionFailed);
     const waiting = client.counters.get("tickets", { atLeast: 7, waitMs: 60_000 });
     await client.counters.increment("tickets", { by: 2 });
-    assert.equal((await waiting).value, 7);
+    assert.equal((await waiting).value, 7n);
     await client.counters.remove("tickets");
     await assert.rejects(client.counters.get("tickets"), NotFound);
   });
 
-  test("A list has more than one page", async () => {
+  test("list reads all pages", async () => {
     const operations = Array.from({ length: 101 }, (_, i) => ({ increment: { counter: `page.${i}` } }));
     await client.transaction({ then: operations.slice(0, 60) });
     await client.transaction({ then: operations.slice(60) });
     assert.equal((await all(client.counters.list("page."))).length, 101);
   });
 
-  test("A list has one level of names, and says what is below it", async () => {
+  test("list with a delimiter returns one level and its prefixes", async () => {
     await client.transaction({ then: ["shop/visitors", "shop/orders/1", "shop/orders/2"].map((counter) => ({ increment: { counter } })) });
     const level = client.counters.list("shop/", { delimiter: "/" });
-    assert.deepEqual((await all(level)).map((one) => one.name), ["shop/visitors"]);
+    assert.deepEqual(
+      (await all(level)).map((one) => one.name),
+      ["shop/visitors"],
+    );
     assert.deepEqual(level.prefixes, ["shop/orders/"]);
   });
 
-  test("A rate limit lets so many through", async () => {
+  test("a rate limit rejects requests beyond its limit", async () => {
     assert.equal((await client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 })).allowed, true);
     await assert.rejects(client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 }), RateLimited);
     await client.rateLimits.reset("mail", "a test");
@@ -97,19 +111,22 @@ export function testPrimitives({ url }: Service): void {
     assert.equal((await client.rateLimits.take("mail", { limit: 1, windowMs: 3_600_000 })).remaining, 0);
   });
 
-  test("A value is computed once, and by the next one if that fails", async () => {
+  test("once computes a value a single time, and again after a failure", async () => {
     let computed = 0;
-    await assert.rejects(client.once.get("prices", () => Promise.reject(new RangeError("no prices"))), RangeError);
+    await assert.rejects(
+      client.once.get("prices", () => Promise.reject(new RangeError("no prices"))),
+      RangeError,
+    );
     const get = () => client.once.get("prices", () => ({ apple: ++computed }), { waitMs: 60_000 });
     assert.deepEqual(await Promise.all([get(), get(), get()]), [{ apple: 1 }, { apple: 1 }, { apple: 1 }]);
   });
 
-  test("A fence stops who comes too late", async () => {
+  test("a fence rejects a stale token", async () => {
     await client.fences.pass("archive", 2);
     await assert.rejects(client.fences.pass("archive", 1), (error) => error instanceof StaleToken && error.problem.highest === 2);
   });
 
-  test("A configuration key is followed from its making to its end", async () => {
+  test("config.watch reports creation, update and deletion", async () => {
     const stop = new AbortController();
     const values = client.config.watch("shop", stop.signal);
     const next = async () => (await values.next()).value;
@@ -130,7 +147,7 @@ export function testPrimitives({ url }: Service): void {
     await assert.rejects(last, { name: "AbortError" });
   });
 
-  test("Events begin with the state", async () => {
+  test("an event stream starts with a resync event", async () => {
     const stop = new AbortController();
     const events = client.locks.watch("watched", stop.signal);
     const first = (await events.next()).value!;

@@ -2,13 +2,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, NotFound } from "lockservice";
+import { recorder } from "./fakes.js";
 import { eventually, type Service } from "./service.js";
 
 export function testQueues({ url }: Service): void {
   const client = new Client({ url });
 
-  test("A consumer works on several messages at once, and waits for them at the end", async () => {
-    await client.queues.enqueueAll("letters", [1, 2, 3, 4, 5].map((body) => ({ body })));
+  test("consume runs handlers concurrently and waits for them when it stops", async () => {
+    await client.queues.enqueueAll(
+      "letters",
+      [1, 2, 3, 4, 5].map((body) => ({ body })),
+    );
     const stop = new AbortController();
     const done: number[] = [];
     let atOnce = 0;
@@ -17,7 +21,7 @@ export function testQueues({ url }: Service): void {
       "letters",
       async ({ body }) => {
         most = Math.max(most, ++atOnce);
-        await eventually("another one works, too", () => most > 1);
+        await eventually("a second handler is running", () => most > 1);
         atOnce--;
         if (done.push(body) === 1) {
           stop.abort();
@@ -32,7 +36,7 @@ export function testQueues({ url }: Service): void {
     assert.deepEqual({ ready, leased }, { ready: 5 - done.length, leased: 0 });
   });
 
-  test("A message comes back when its handler fails", async () => {
+  test("a message is redelivered after its handler throws", async () => {
     const id = await client.queues.enqueue("retried", { to: "ann" });
     const stop = new AbortController();
     const deliveries: number[] = [];
@@ -58,7 +62,7 @@ export function testQueues({ url }: Service): void {
     assert.equal((await client.queues.get("retried")).leased, 0);
   });
 
-  test("A message stays with its handler for longer than its lease", async () => {
+  test("a message's lease is extended while its handler runs", async () => {
     await client.queues.enqueue("slow", 1);
     const stop = new AbortController();
     const errors: unknown[] = [];
@@ -76,29 +80,39 @@ export function testQueues({ url }: Service): void {
     assert.deepEqual({ ready, leased }, { ready: 0, leased: 0 });
   });
 
-  test("A message that was waited for is the handler's for its whole lease", async () => {
+  test("a message that arrives after a long wait has a fresh lease", async () => {
     const stop = new AbortController();
     const errors: unknown[] = [];
     const handler = (_: unknown, lease: { check(): void }) => {
       stop.abort();
       lease.check();
     };
-    const consuming = client.queues.consume("late", handler, { signal: stop.signal, leaseMs: 10_000, onError: (error) => errors.push(error) });
+    const consuming = client.queues.consume("late", handler, {
+      signal: stop.signal,
+      leaseMs: 10_000,
+      onError: (error) => errors.push(error),
+    });
     await sleep(10_000);
     await client.queues.enqueue("late", 1);
     await consuming;
     assert.deepEqual(errors, []);
   });
 
-  test("Messages of one group are delivered one after the other", async () => {
-    await client.queues.enqueueAll("grouped", ["a", "b"].map((body) => ({ body, groupId: "7" })));
+  test("messages with the same groupId are delivered one at a time", async () => {
+    await client.queues.enqueueAll(
+      "grouped",
+      ["a", "b"].map((body) => ({ body, groupId: "7" })),
+    );
     const [first, ...others] = await client.queues.dequeue("grouped", { max: 10, waitMs: 60_000 });
     assert.deepEqual([first?.body, others], ["a", []]);
   });
 
-  test("Operators see, change, put back and remove single messages, and what became of them", async () => {
+  test("single messages can be inspected, changed, redriven and removed", async () => {
     await client.queues.set("prints", { maxDeliveries: 1 });
-    const ids = await client.queues.enqueueAll("prints", ["page 1", "page 2"].map((body) => ({ body })));
+    const ids = await client.queues.enqueueAll(
+      "prints",
+      ["page 1", "page 2"].map((body) => ({ body })),
+    );
     const [page] = await client.queues.dequeue("prints", { waitMs: 60_000, owner: "printer-2" });
     await client.queues.nack("prints", [page!.leaseId], { reason: "no paper" });
     const { state, deliveries } = await client.queues.message("prints", page!.messageId);
@@ -113,28 +127,66 @@ export function testQueues({ url }: Service): void {
     assert.equal(await client.queues.purge("prints", "all"), 1);
   });
 
-  test("A schedule puts messages into a queue", async () => {
+  test("a schedule enqueues messages", async () => {
     await client.schedules.set("often", { queue: "scheduled", message: { body: 1 }, everyMs: 1_000 });
     const [message] = await client.queues.dequeue("scheduled", { waitMs: 60_000 });
     assert.equal(message?.body, 1);
+    assert.equal((await client.schedules.pause("often")).nextAt, null);
+    assert.equal((await client.schedules.resume("often")).state, "active");
     await client.schedules.remove("often");
     await assert.rejects(client.schedules.get("often"), NotFound);
   });
 
-  test("A consumer that ends while it waits leaves nothing leased", async () => {
+  test("a consumer that is stopped during a dequeue returns its messages", async () => {
     const stop = new AbortController();
-    // The end comes when the request is on its way, so that nobody knows whether it got a message.
+    // Abort while the request is in flight, so that the client cannot know whether it was given a message.
     const waiting = new Client({
       url,
       fetch: (...request) => {
-        const answer = fetch(...request);
+        const response = fetch(...request);
         stop.abort();
-        return answer;
+        return response;
       },
     });
     await client.queues.enqueue("ended", 1);
-    await waiting.queues.consume("ended", () => assert.fail("It has ended."), { signal: stop.signal });
+    await waiting.queues.consume("ended", () => assert.fail("The consumer was stopped."), { signal: stop.signal });
     const [message] = await client.queues.dequeue("ended", { waitMs: 60_000 });
     assert.equal(message?.body, 1);
+  });
+
+  test("the queue's backoff applies to a failed message unless retryDelayMs is set", async () => {
+    await client.queues.set("backoff", { backoffMs: 300_000 });
+    const failOnce = async (options: { retryDelayMs?: number }) => {
+      const id = await client.queues.enqueue("backoff", 1);
+      const stop = new AbortController();
+      const fail = () => Promise.reject(new Error("first line\nsecond line"));
+      await client.queues.consume("backoff", fail, { ...options, signal: stop.signal, onError: () => stop.abort() });
+      return client.queues.message("backoff", id);
+    };
+    const delayed = await failOnce({});
+    assert(Date.parse(delayed.availableAt!) - Date.parse(delayed.enqueuedAt) > 200_000);
+    assert.equal((await failOnce({ retryDelayMs: 0 })).state, "ready");
+  });
+
+  test("a handler that returns a generator is not acknowledged, even if onError throws", async () => {
+    const logger = recorder();
+    const stop = new AbortController();
+    const id = await client.queues.enqueue("generator", 1);
+    const onError = () => {
+      stop.abort();
+      throw new Error("onError is broken");
+    };
+    function* work() {}
+    await new Client({ url, logger }).queues.consume("generator", () => work(), { signal: stop.signal, onError });
+    assert.equal((await client.queues.message("generator", id)).state, "ready");
+    assert.match(logger.lines.join(), /onError is broken/);
+  });
+
+  test("consume accepts a concurrency above the batch limit, and stops when the client is closed", async () => {
+    const closing = new Client({ url });
+    await client.queues.enqueue("wide", 1);
+    await closing.queues.consume("wide", () => closing.close(), { concurrency: 500 });
+    const { ready, leased } = await client.queues.get("wide");
+    assert.deepEqual({ ready, leased }, { ready: 0, leased: 0 });
   });
 }

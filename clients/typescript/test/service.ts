@@ -7,19 +7,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** Processors may be busy with other tests. */
-const PATIENCE_MS = 90_000;
+/** Generous, because other tests may be competing for the CPU. */
+const TIMEOUT_MS = 90_000;
 
 /** Waits for a condition. */
 export async function eventually(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
-  for (const end = Date.now() + PATIENCE_MS; !(await condition()); await sleep(20)) {
+  for (const end = Date.now() + TIMEOUT_MS; !(await condition()); await sleep(20)) {
     if (Date.now() > end) {
-      throw new Error(`It never came about that ${what}.`);
+      throw new Error(`Timed out waiting until ${what}.`);
     }
   }
 }
 
-/** The service with its embedded store, as a process of its own that can be killed and started again. `LOCKSERVICE_TEST_SERVICE` is its assembly. */
+/** A service process with the embedded store, which can be killed and restarted. `LOCKSERVICE_TEST_SERVICE` names its assembly. */
 export class Service {
   readonly #data = mkdtempSync(join(tmpdir(), "lockservice-js-"));
   #process: ChildProcess | undefined;
@@ -52,17 +52,17 @@ export class Service {
     this.#process = running;
     await eventually("the service is ready", async () => {
       if (running.exitCode !== null) {
-        throw new Error(`The service has ended:\n${log}`);
+        throw new Error(`The service exited:\n${log}`);
       }
 
       return fetch(`${this.url}/readyz`).then(
-        (answer) => answer.ok,
+        (response) => response.ok,
         () => false,
       );
     });
   }
 
-  /** Ends the process like a crash would. */
+  /** Simulates a crash. */
   async kill(): Promise<void> {
     const exit = once(this.#process!, "exit");
     this.#process!.kill("SIGKILL");
@@ -75,11 +75,11 @@ export class Service {
   }
 }
 
-/** Stands between client and service, and loses or delays answers. */
+/** A reverse proxy that drops or delays responses. */
 export class Proxy {
-  /** How many answers are lost from now on: the service has done what was asked, and the connection breaks. */
-  loses = 0;
-  /** For how long each answer is held back. */
+  /** The number of responses to drop. The service applies the request, and then the connection is closed. */
+  responsesToDrop = 0;
+  /** The delay of each response. */
   delayMs = 0;
   readonly requests: { method: string; path: string; key: string | undefined }[] = [];
   readonly #server: Server;
@@ -88,13 +88,13 @@ export class Proxy {
     this.#server = createServer((incoming, outgoing) => {
       const { method = "", url: path = "", headers } = incoming;
       this.requests.push({ method, path, key: headers["idempotency-key"] as string | undefined });
-      const forwarded = request(target + path, { method, headers }, async (answer) => {
+      const forwarded = request(target + path, { method, headers }, async (response) => {
         await sleep(this.delayMs, undefined, { ref: false });
-        if (this.loses > 0) {
-          this.loses--;
-          answer.resume().once("end", () => incoming.socket.destroy());
+        if (this.responsesToDrop > 0) {
+          this.responsesToDrop--;
+          response.resume().once("end", () => incoming.socket.destroy());
         } else {
-          answer.pipe(outgoing.writeHead(answer.statusCode!, answer.headers));
+          response.pipe(outgoing.writeHead(response.statusCode!, response.headers));
         }
       });
       forwarded.on("error", () => incoming.socket.destroy());

@@ -1,100 +1,156 @@
-// Command driver plays the steps of clients/conformance: it reads them from standard input, and answers each in a line
-// of JSON.
+// Command driver is the driver for clients/conformance. It reads steps from standard input and prints one line of JSON for each.
 package main
 
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"os"
 	"time"
 
 	. "lockservice"
 )
 
-// A step has the members that any of them has.
+// A step has the fields of all kinds of steps.
 type step struct {
-	Options
-	Do, Name, Prefix, ETag                                                  string
-	TTLMs, WaitMs, RetryTimeoutMs, CancelAfterMs, WindowMs, LeaseMs, BusyMs time.Duration
-	Permits, Limit, Count, Fail, By, FencingToken                           int
-	Value, Body                                                             any
+	Do, Name, Key, Owner, Prefix, ETag                     string
+	URLs                                                   []string
+	TTLMs, WaitMs, RetryTimeoutMs, CancelAfterMs, WindowMs int64
+	LeaseMs, BusyMs, RetryDelayMs, By, FencingToken        int64
+	Permits, Limit, Count, Fail                            int
+	RetryTooManyRequests, WaitForever                      bool
+	Value, Body                                            json.RawMessage
 }
 
-var blank, client, leases = step{By: 1, CancelAfterMs: 1e9}, (*Client)(nil), map[string]*Lease{}
-var names = map[error]string{
-	nil: "ServiceError", ErrLockHeld: "LockHeld", ErrNoPermits: "NoPermits", ErrNotElected: "NotElected", ErrRateLimited: "RateLimited", ErrStaleToken: "StaleToken",
-	ErrNotFound: "NotFound", ErrPreconditionFailed: "PreconditionFailed", ErrUnauthorized: "Unauthorized", ErrForbidden: "Forbidden", ErrLeaseLost: "LeaseLost",
-	ErrOutcomeUnknown: "OutcomeUnknown", ErrUnavailable: "Unavailable", context.DeadlineExceeded: "Cancelled",
+var (
+	client *Client
+	leases = map[string]*Lease{}
+)
+
+var errorNames = map[error]string{
+	nil:                      "ServiceError",
+	ErrLockHeld:              "LockHeld",
+	ErrNoPermits:             "NoPermits",
+	ErrNotElected:            "NotElected",
+	ErrRateLimited:           "RateLimited",
+	ErrStaleToken:            "StaleToken",
+	ErrNotFound:              "NotFound",
+	ErrPreconditionFailed:    "PreconditionFailed",
+	ErrUnauthorized:          "Unauthorized",
+	ErrForbidden:             "Forbidden",
+	ErrLeaseLost:             "LeaseLost",
+	ErrOutcomeUnknown:        "OutcomeUnknown",
+	ErrUnavailable:           "Unavailable",
+	context.DeadlineExceeded: "Cancelled",
 }
 
 func main() {
-	for input, next := json.NewDecoder(os.Stdin), blank; input.Decode(&next) == nil; next = blank {
-		ctx, cancel := context.WithTimeout(context.Background(), next.CancelAfterMs*time.Millisecond)
-		told, err := next.play(ctx, cancel)
-		if problem, isRefusal := err.(*Error); isRefusal {
-			told = Object{"error": names[problem.Unwrap()], "code": problem.Code, "retryAfterMs": problem.RetryAfter.Milliseconds()}
-		} else if err != nil {
-			told = Object{"error": names[err], "message": err.Error()}
+	input := json.NewDecoder(os.Stdin)
+	for {
+		next := step{By: 1, CancelAfterMs: 1e9}
+		if input.Decode(&next) != nil {
+			return
 		}
+		ctx, cancel := context.WithTimeout(context.Background(), ms(next.CancelAfterMs))
+		result, err := next.run(ctx)
 		cancel()
-		_ = json.NewEncoder(os.Stdout).Encode(told)
+		var problem *Error
+		if errors.As(err, &problem) {
+			result = Object{"error": errorNames[problem.Unwrap()], "code": problem.Code, "retryAfterMs": problem.RetryAfter.Milliseconds()}
+		} else if err != nil {
+			result = Object{"error": errorNames[err], "message": err.Error()}
+		}
+		_ = json.NewEncoder(os.Stdout).Encode(result)
 	}
 }
 
-func (s step) play(ctx context.Context, stop func()) (told any, err error) {
-	ttl, wait := s.TTLMs*time.Millisecond, s.WaitMs*time.Millisecond
+func (s step) run(ctx context.Context) (result any, err error) {
 	switch s.Do {
 	case "open":
-		s.RetryTimeout = s.RetryTimeoutMs * time.Millisecond
-		client, err = New(&s.Options)
+		client, err = New(&Options{
+			URLs: s.URLs, Key: NewSecret(s.Key), Owner: s.Owner,
+			RetryTimeout: ms(s.RetryTimeoutMs), RetryTooManyRequests: s.RetryTooManyRequests,
+		})
 	case "close":
 		client.Close()
 	case "lock":
-		leases[s.Name], err = client.Lock(s.Name).Acquire(ctx, &LockOptions{TTL: ttl, Wait: wait})
+		lock := client.Lock(s.Name)
+		return acquire(ctx, s, lock.Acquire, lock.TryAcquire, &LockOptions{TTL: ms(s.TTLMs), Wait: ms(s.WaitMs)})
 	case "semaphore":
-		leases[s.Name], err = client.Semaphore(s.Name).Acquire(ctx, &SemaphoreOptions{Permits: s.Permits, TTL: ttl, Wait: wait})
+		semaphore, options := client.Semaphore(s.Name), &SemaphoreOptions{Permits: s.Permits, TTL: ms(s.TTLMs), Wait: ms(s.WaitMs)}
+		return acquire(ctx, s, semaphore.Acquire, semaphore.TryAcquire, options)
 	case "campaign":
-		leases[s.Name], err = client.Election(s.Name).Campaign(ctx, &ElectionOptions{TTL: ttl, Wait: wait})
+		election := client.Election(s.Name)
+		return acquire(ctx, s, election.Campaign, election.TryCampaign, &ElectionOptions{TTL: ms(s.TTLMs), Wait: ms(s.WaitMs)})
+	case "lease":
+		return Object{"held": leases[s.Name].Check() == nil, "remainingMs": leases[s.Name].Remaining().Milliseconds()}, nil
 	case "lost":
 		<-leases[s.Name].Context(ctx).Done()
 	case "release":
-		leases[s.Name].Release()
+		// The only errors say that the lease had already ended, which the step "lease" reports.
+		_ = leases[s.Name].Release()
 	case "increment":
-		value, err := client.Counter(s.Name).Increment(ctx, int64(s.By), nil)
+		value, err := client.Counter(s.Name).Increment(ctx, s.By)
 		return Object{"value": value}, err
 	case "counter":
-		return client.Counter(s.Name).State(ctx)
+		return client.Counter(s.Name).Get(ctx)
 	case "put":
 		return client.Config(s.Key).Put(ctx, s.Value, &ConfigOptions{ETag: s.ETag})
 	case "get":
 		value, err := client.Config(s.Key).Get(ctx)
 		return Object{"value": json.RawMessage(value.Body), "etag": value.ETag}, err
 	case "enqueue":
-		_, err = client.Queue(s.Name).Enqueue(ctx, s.Body, nil)
+		_, err = client.Queue(s.Name).Enqueue(ctx, s.Body)
 	case "work":
-		var bodies []json.RawMessage
-		err = client.Queue(s.Name).Consume(ctx, func(_ context.Context, message *Message) error {
-			if bodies = append(bodies, message.Body); len(bodies) == s.Count {
-				stop()
-			}
-			time.Sleep(s.BusyMs * time.Millisecond)
-			return map[bool]error{true: ErrNotFound}[len(bodies) <= s.Fail]
-		}, &ConsumeOptions{Lease: s.LeaseMs * time.Millisecond, Pause: 100 * time.Millisecond})
-		return Object{"bodies": bodies}, err
+		return s.consume(ctx)
 	case "take":
-		return client.RateLimit(s.Name, Rate{Limit: s.Limit, Window: s.WindowMs * time.Millisecond}).Take(ctx, 1, wait)
+		return client.RateLimit(s.Name, Rate{Limit: s.Limit, Window: ms(s.WindowMs)}).Take(ctx, 1, ms(s.WaitMs))
 	case "pass":
-		return client.Fence(s.Name).Pass(ctx, int64(s.FencingToken))
+		return client.Fence(s.Name).Pass(ctx, s.FencingToken)
 	case "locks":
 		locks, err := client.Locks(ctx, s.Prefix)
-		found := make([]string, len(locks))
+		names := make([]string, len(locks))
 		for i, lock := range locks {
-			found[i] = lock.Name
+			names[i] = lock.Name
 		}
-		return Object{"names": found}, err
-	}
-	if lease := leases[s.Name]; err == nil && lease != nil {
-		return Object{"fencingToken": lease.FencingToken(), "held": lease.Check() == nil, "remainingMs": lease.Remaining().Milliseconds()}, nil
+		return Object{"names": names}, err
+	default:
+		err = fmt.Errorf("unknown step %q", s.Do)
 	}
 	return Object{}, err
+}
+
+func acquire[O any](ctx context.Context, s step, wait, try func(context.Context, ...*O) (*Lease, error), options *O) (any, error) {
+	method := try
+	if s.WaitForever || s.WaitMs > 0 {
+		method = wait
+	}
+	lease, err := method(ctx, options)
+	if err != nil {
+		return nil, err
+	}
+	leases[s.Name] = lease
+	return Object{"fencingToken": lease.FencingToken()}, nil
+}
+
+func (s step) consume(ctx context.Context) (any, error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	var bodies []json.RawMessage
+	err := client.Queue(s.Name).Consume(ctx, func(_ context.Context, message *Message) error {
+		if bodies = append(bodies, message.Body); len(bodies) == s.Count {
+			stop()
+		}
+		time.Sleep(ms(s.BusyMs))
+		if len(bodies) <= s.Fail {
+			return errors.New("scripted failure")
+		}
+		return nil
+	}, &ConsumeOptions{Lease: ms(s.LeaseMs), RetryDelay: ms(s.RetryDelayMs)})
+	return Object{"bodies": bodies}, err
+}
+
+func ms(count int64) time.Duration {
+	return time.Duration(count) * time.Millisecond
 }

@@ -1,8 +1,34 @@
-"""Locks, semaphores, elections, queues and more for programs on many machines: the client of LockService."""
+"""The Python client for LockService: locks, counters, queues and leader election across machines."""
 
-from .client import AsyncClient, Client, TransactionResult
-from .config import ConfigValue
-from .delivery import Message
+from ._async.barriers import AsyncBarrier
+from ._async.client import AsyncClient
+from ._async.config import AsyncConfig
+from ._async.counters import AsyncCounter
+from ._async.elections import AsyncElection, AsyncLeadership
+from ._async.fences import AsyncFence
+from ._async.groups import AsyncGroup, AsyncMembership
+from ._async.lease import AsyncLease
+from ._async.locks import AsyncLock, AsyncLockLease, AsyncMultilock, AsyncMultilockLease
+from ._async.once import AsyncOnce, AsyncTurn
+from ._async.queues import AsyncQueue
+from ._async.rate_limits import AsyncRateLimit
+from ._async.schedules import AsyncSchedule
+from ._async.semaphores import AsyncPermitLease, AsyncSemaphore
+from ._leases.message import Message
+from ._sync.barriers import Barrier
+from ._sync.client import Client
+from ._sync.config import Config
+from ._sync.counters import Counter
+from ._sync.elections import Election, Leadership
+from ._sync.fences import Fence
+from ._sync.groups import Group, Membership
+from ._sync.lease import Lease
+from ._sync.locks import Lock, LockLease, Multilock, MultilockLease
+from ._sync.once import Once, Turn
+from ._sync.queues import Queue
+from ._sync.rate_limits import RateLimit
+from ._sync.schedules import Schedule
+from ._sync.semaphores import PermitLease, Semaphore
 from .errors import (
     BarrierIncomplete,
     CounterOutOfRange,
@@ -23,33 +49,72 @@ from .errors import (
     Unauthorized,
     Unavailable,
 )
-from .lease import Lease
-from .message import NewMessage
+from .models import ConfigValue, Event, NewMessage, TransactionResult
 
 __all__ = [
+    "AsyncBarrier",
     "AsyncClient",
+    "AsyncConfig",
+    "AsyncCounter",
+    "AsyncElection",
+    "AsyncFence",
+    "AsyncGroup",
+    "AsyncLeadership",
+    "AsyncLease",
+    "AsyncLock",
+    "AsyncLockLease",
+    "AsyncMembership",
+    "AsyncMultilock",
+    "AsyncMultilockLease",
+    "AsyncOnce",
+    "AsyncPermitLease",
+    "AsyncQueue",
+    "AsyncRateLimit",
+    "AsyncSchedule",
+    "AsyncSemaphore",
+    "AsyncTurn",
+    "Barrier",
     "BarrierIncomplete",
     "Client",
+    "Config",
     "ConfigValue",
+    "Counter",
     "CounterOutOfRange",
+    "Election",
+    "Event",
+    "Fence",
     "Forbidden",
+    "Group",
+    "Leadership",
     "Lease",
     "LeaseLost",
+    "Lock",
     "LockHeld",
+    "LockLease",
+    "Membership",
     "Message",
+    "Multilock",
+    "MultilockLease",
     "NewMessage",
     "NoPermits",
     "NotElected",
     "NotFound",
     "NotLoaded",
+    "Once",
     "OutcomeUnknown",
+    "PermitLease",
     "PreconditionFailed",
+    "Queue",
     "QueueFull",
+    "RateLimit",
     "RateLimited",
+    "Schedule",
+    "Semaphore",
     "ServiceError",
     "StaleToken",
     "TooFewMembers",
     "TransactionResult",
+    "Turn",
     "Unauthorized",
     "Unavailable",
 ]

@@ -1,153 +1,174 @@
-"""What calls can raise: one type for each code that programs tell apart, and ``ServiceError`` for all."""
+"""The exceptions that calls raise. All derive from ``ServiceError``."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
+_TRANSIENT_CODES = ("unreachable", "idempotency-in-progress", "quota-exceeded", "too-many-waiters", "http-429")
+
 
 class ServiceError(Exception):
-    """The service refused, or did not answer. Unless it is an ``OutcomeUnknown``, nothing was changed."""
+    """The service rejected a request or did not respond. Nothing was changed, unless this is an ``OutcomeUnknown``.
+
+    Attributes:
+        problem: The response body (RFC 9457), with the field names and units of the HTTP API.
+        code: The stable error code, such as ``lock-held``. It is ``unreachable`` if there was no response.
+        status: The HTTP status, or 0 if there was no response.
+        retry_after: Seconds after which a retry may succeed, if the service said so.
+    """
 
     codes: ClassVar[tuple[str, ...]] = ()
 
     def __init__(self, problem: Mapping[str, Any]) -> None:
         self.problem = problem
-        """All that the service said: ``holders`` of a lock, for instance."""
-        self.code: str = problem.get("code") or "http-" + str(problem.get("status"))
-        """What the error is, in a word that does not change."""
+        self.code: str = problem.get("code") or f"http-{problem.get('status')}"
         self.status: int = problem.get("status") or 0
-        """The HTTP status; 0 if there was no answer."""
-        after = problem.get("retryAfterMs")
-        self.retry_after: float | None = None if after is None else after / 1000
-        """After how many seconds another try makes sense, if the service said so."""
-        super().__init__(f"{problem.get('detail') or problem.get('title') or 'The service refused.'} ({self.code})")
+        retry_after_ms = problem.get("retryAfterMs")
+        self.retry_after: float | None = None if retry_after_ms is None else retry_after_ms / 1000
+        super().__init__(f"{_describe(problem)} ({self.code})")
 
     def __reduce__(self) -> tuple[type[ServiceError], tuple[Mapping[str, Any]]]:
         return type(self), (self.problem,)
 
     @property
-    def passes(self) -> bool:
-        """Whether it passes by itself: the same call may succeed later."""
-        return self.code in ("unreachable", "idempotency-in-progress", "quota-exceeded") or self.status in (
-            502,
-            503,
-            504,
-        )
+    def is_transient(self) -> bool:
+        """Whether the cause is an outage or overload. The client has already retried such errors."""
+        return self.code in _TRANSIENT_CODES or self.status in (502, 503, 504)
 
 
 class LockHeld(ServiceError):
-    """Others hold the lock. ``problem["holders"]`` says who."""
+    """Another client holds the lock. ``problem["holders"]`` lists the holders."""
 
     codes = ("lock-held", "conversion-conflict")
 
 
 class NoPermits(ServiceError):
-    """Too few permits are free. ``problem["available"]`` says how many there are."""
+    """The semaphore has too few free permits. ``problem["available"]`` is their number."""
 
     codes = ("no-permits",)
 
 
 class NotElected(ServiceError):
-    """Somebody else leads: ``problem["leader"]``."""
+    """Another candidate is the leader. ``problem["leader"]`` describes it."""
 
     codes = ("not-elected",)
 
 
 class BarrierIncomplete(ServiceError):
-    """Not all came in time. ``problem["arrived"]`` says who did."""
+    """Not all participants arrived in time. ``problem["arrived"]`` lists those that did."""
 
     codes = ("barrier-incomplete",)
 
 
 class TooFewMembers(ServiceError):
-    """The group has not got as many members as were waited for."""
+    """The group did not reach the requested number of members in time."""
 
     codes = ("too-few-members",)
 
 
 class NotLoaded(ServiceError):
-    """Somebody else still computes the value."""
+    """Another client is still computing the value."""
 
     codes = ("not-loaded",)
 
 
 class RateLimited(ServiceError):
-    """There is not enough left of a rate limit. ``retry_after`` says when there is."""
+    """The rate limit is exhausted. ``retry_after`` is the number of seconds until the request would be allowed."""
 
     codes = ("rate-limited",)
 
 
 class QueueFull(ServiceError):
-    """The queue takes no more messages."""
+    """The queue has reached its maximum length."""
 
     codes = ("queue-full",)
 
 
 class StaleToken(ServiceError):
-    """Somebody with a later fencing token was here: write nothing."""
+    """A higher fencing token has passed the fence. Do not write to the resource."""
 
     codes = ("stale-token",)
 
 
 class CounterOutOfRange(ServiceError):
-    """The counter would leave its bounds: ``problem["value"]`` is what it has."""
+    """The increment would move the counter out of its bounds. ``problem["value"]`` is the current value."""
 
     codes = ("counter-out-of-range",)
 
 
 class PreconditionFailed(ServiceError):
-    """It was changed since it was read."""
+    """The resource does not have the expected version or ETag."""
 
     codes = ("precondition-failed",)
 
 
 class NotFound(ServiceError):
-    """There is nothing of that name."""
+    """The resource does not exist."""
 
     codes = ("not-found", "message-not-found")
 
 
 class Unauthorized(ServiceError):
-    """The key is missing or wrong."""
+    """The API key is missing or invalid."""
 
     codes = ("unauthenticated",)
 
 
 class Forbidden(ServiceError):
-    """The key does not allow this."""
+    """The API key does not permit the operation."""
 
     codes = ("forbidden",)
 
 
 class LeaseLost(ServiceError):
-    """What was held may belong to somebody else by now: stop, and write nothing more."""
+    """The lease has expired or was revoked, so another client may hold the resource. Stop the protected work."""
 
     codes = ("lease-lost",)
 
     def __init__(self, problem: Mapping[str, Any] | None = None) -> None:
-        super().__init__(
-            problem or {"code": "lease-lost", "detail": "The lease is over: others may hold what it was for."}
-        )
+        detail = "The lease has expired or was revoked. Another client may hold the resource."
+        super().__init__(problem or {"code": "lease-lost", "detail": detail})
 
 
 class OutcomeUnknown(ServiceError):
-    """There was no answer until the deadline. Perhaps it was done."""
+    """The retries ended without a result, and an attempt may have reached the service and been applied."""
 
     codes = ("outcome-unknown",)
 
 
 class Unavailable(ServiceError):
-    """The service was away until the deadline. Nothing was done."""
+    """The service was unavailable until the retries ended. The request was not applied."""
 
     codes = ("store-unavailable", "draining", "unreachable")
 
 
-_types = {code: kind for kind in ServiceError.__subclasses__() for code in kind.codes}
-_types_of_gateways: dict[object, type[ServiceError]] = {502: OutcomeUnknown, 503: Unavailable, 504: OutcomeUnknown}
+_BY_CODE = {code: error for error in ServiceError.__subclasses__() for code in error.codes}
+_BY_STATUS: dict[object, type[ServiceError]] = {502: OutcomeUnknown, 503: Unavailable, 504: OutcomeUnknown}
 
 
-def error_of(problem: Mapping[str, Any]) -> ServiceError:
-    """The error for what the service said, or something between: a gateway does not know what became of a request."""
-    other = _types_of_gateways.get(problem.get("status"), ServiceError)
-    return _types.get(str(problem.get("code")), other)(problem)
+def error_from_problem(problem: Mapping[str, Any]) -> ServiceError:
+    """Chooses the exception type by error code. Responses from a gateway have no code and are mapped by status."""
+    fallback = _BY_STATUS.get(problem.get("status"), ServiceError)
+    return _BY_CODE.get(str(problem.get("code")), fallback)(problem)
+
+
+def _describe(problem: Mapping[str, Any]) -> str:
+    """Returns the error message. Validation errors are restated with Python's argument names, and in seconds."""
+    errors = problem.get("errors")
+    if not errors or not isinstance(errors, dict):
+        return str(problem.get("detail") or problem.get("title") or "The service rejected the request.")
+    sentences = []
+    for field, messages in errors.items():
+        text = " ".join(messages)
+        if field.endswith("Ms"):
+            text = re.sub(r"-?\b\d+\b", lambda number: f"{int(number[0]) / 1000:.12g} s", text)
+            text = text.replace("an integer ", "")
+        text = re.sub(r"\b[a-z][A-Za-z]*Ms\b", _argument_name, text)
+        sentences.append(re.sub(r"\b[a-z][A-Za-z]*\b", _argument_name, field) + " " + text)
+    return " ".join(sentences)
+
+
+def _argument_name(field: re.Match[str]) -> str:
+    return re.sub("[A-Z]", lambda letter: "_" + letter[0].lower(), field[0].removesuffix("Ms"))

@@ -1,8 +1,9 @@
-"""For the tests of programs that use the service."""
+"""Helpers for testing programs that use LockService."""
 
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import shutil
 import signal
@@ -12,15 +13,14 @@ import tempfile
 import time
 import urllib.request
 from collections.abc import Iterator, Sequence
-from typing import Any
+from unittest import mock
 
-from ._holding import Hold
-from ._modes import Blocking
-from .lease import Lease
+from ._leases.state import LeaseState
+from ._sync.lease import Lease
 
 
 class LocalService:
-    """The service as a process of its own."""
+    """The service running as a child process, on POSIX systems. ``url`` is its address."""
 
     def __init__(self, command: Sequence[str], data: str) -> None:
         with socket.socket() as free:
@@ -35,7 +35,7 @@ class LocalService:
         self.start()
 
     def start(self, timeout: float = 120) -> None:
-        """Starts it, and waits until it is ready. After ``kill()`` it has the state that it had."""
+        """Starts the service and waits until it is ready. After ``kill()`` it restarts with the same data."""
         self._process = subprocess.Popen(
             self._command, env=self._environment, stdout=subprocess.DEVNULL, start_new_session=True
         )
@@ -49,21 +49,23 @@ class LocalService:
             time.sleep(0.05)
 
     def kill(self) -> None:
-        """Ends it like a crash would, with all that its command has started."""
+        """Simulates a crash by killing the service's process group."""
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self._process.pid, signal.SIGKILL)
         self._process.wait()
 
     def freeze(self) -> None:
-        """Stops it without ending it, until ``thaw()``."""
-        self._process.send_signal(signal.SIGSTOP)
+        """Suspends the service until ``thaw()``."""
+        os.killpg(self._process.pid, signal.SIGSTOP)
 
     def thaw(self) -> None:
-        self._process.send_signal(signal.SIGCONT)
+        """Resumes the service after ``freeze()``."""
+        os.killpg(self._process.pid, signal.SIGCONT)
 
     def _is_ready(self) -> bool:
         try:
-            with urllib.request.urlopen(f"{self.url}/readyz", timeout=5):
+            without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+            with without_proxy.open(f"{self.url}/readyz", timeout=5):
                 return True
         except OSError:
             return False
@@ -71,9 +73,9 @@ class LocalService:
 
 @contextlib.contextmanager
 def run_service(*command: str) -> Iterator[LocalService]:
-    """Runs the service on a free port, with a state of its own that is thrown away at the end.
+    """Runs the service on a free port, with a temporary data directory.
 
-    ``command`` starts it: ``deploy/run.sh`` of its repository, for instance, or ``dotnet`` and the path of
+    ``command`` starts the service: for example the ``lockservice`` executable, or ``dotnet`` and the path of
     ``LockService.Api.dll``.
     """
     data = tempfile.mkdtemp()
@@ -87,12 +89,12 @@ def run_service(*command: str) -> Iterator[LocalService]:
         shutil.rmtree(data, ignore_errors=True)
 
 
-class _NoService:
-    async def release(self, hold: Hold) -> None:
-        hold.release()
+def fake_lease(fencing_token: int = 1) -> Lease:
+    """Returns a lease that is held without a service. Call ``lease.lost.set()`` to simulate its loss."""
+    resource = mock.Mock(**{"_session.keeper.release": _release})
+    resource.name = "fake"
+    return Lease(resource, LeaseState("fake", fencing_token, 1, math.inf))
 
 
-def fake_lease(fencing_token: int = 1) -> Lease[Blocking]:
-    """A lease that is held without any service. ``lease.lost.set()`` loses it."""
-    nowhere: Any = _NoService()
-    return Lease(nowhere, Blocking(), Hold("fake", fencing_token, 1, float("inf"), 0))
+def _release(state: LeaseState) -> None:
+    state.mark_released()

@@ -1,0 +1,253 @@
+package lockservice
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	maxLeasesPerRequest = 1000
+	// Wait this long before opening the revocation stream, so that short-lived leases never pay for it.
+	revocationStreamDelay = time.Second
+	// rejectedStreamDelay is how long to wait before trying again after the service rejected the revocation stream.
+	rejectedStreamDelay = 5 * time.Minute
+)
+
+// A leaseManager acquires, renews and releases the leases of one client.
+type leaseManager struct {
+	requester *requester
+	renewer   *renewer
+	// pending counts the acquisitions and cleanups in flight, which close waits for. A sync.WaitGroup would not allow new ones to start
+	// during that wait.
+	pending int
+	idle    *sync.Cond
+}
+
+func newLeaseManager(r *requester) *leaseManager {
+	m := &leaseManager{requester: r, idle: sync.NewCond(&sync.Mutex{})}
+	m.renewer = newRenewer(maxLeasesPerRequest, func(ids []string, inFlight int) (expiries, error) {
+		return readRenewal(r.sendOnce(context.Background(), renewCall(ids), inFlight))
+	})
+	m.renewer.whileActive = m.watchRevocations
+	return m
+}
+
+// A grant has the fields common to all responses that grant or renew a lease.
+type grant struct {
+	LeaseID      string
+	FencingToken int64
+	TTLMs        int64
+	WaitedMs     int64
+	Members      []string
+}
+
+func (g grant) expiry(sentAt time.Duration) time.Duration {
+	return sentAt + milliseconds(g.WaitedMs+g.TTLMs)
+}
+
+// acquire requests a lease, and renews it until it is released.
+func (m *leaseManager) acquire(ctx context.Context, path string, body Object, wait time.Duration) (*Lease, error) {
+	lease, result, err := m.request(ctx, path, body, wait)
+	if lease == nil && err == nil {
+		return nil, &Error{Code: "http-200", Status: result.status, Detail: "the response contains no lease; check the URL and any proxy"}
+	}
+	return lease, err
+}
+
+// request is like acquire, for a request that the service may satisfy without granting a lease.
+func (m *leaseManager) request(ctx context.Context, path string, body Object, wait time.Duration) (lease *Lease, result response, err error) {
+	defer m.begin()()
+	wait = longer(wait, 0)
+	call := write(http.MethodPost, path, body, wait)
+	reopenPath := ""
+	if body["minHoldMs"] != nil {
+		reopenPath = strings.TrimSuffix(path, "acquire") + "release"
+	}
+	call.onAbandoned = func(replay func() (response, error)) { m.releaseAbandoned(replay, reopenPath) }
+	err = m.requester.untilClosed(ctx, func(ctx context.Context) error {
+		for start := now(); ; call.wait = longer(wait-(now()-start), shorter(wait, 1)) {
+			if result, err = m.requester.send(ctx, call); err == nil {
+				lease, err = m.hold(result)
+			}
+			if lease != nil && (lease.Check() != nil || ctx.Err() != nil) {
+				// The caller has cancelled, or the response took so long that the lease has almost expired.
+				m.forget(lease)
+				m.releaseUnused(lease.ID(), lease.ttl, reopenPath)
+				lease = nil
+			} else if !errors.Is(err, ErrLeaseLost) {
+				// A retry gets ErrLeaseLost if an earlier attempt was granted a lease that has expired since.
+				return err
+			}
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			if now()-start-m.requester.retryTimeout > wait {
+				return &Error{Code: codeUnreachable, Detail: "every lease had almost expired when its response arrived; use a longer TTL"}
+			}
+		}
+	})
+	return lease, result, err
+}
+
+// hold starts renewing the lease that a response grants. It returns nil if the response has none.
+func (m *leaseManager) hold(result response) (*Lease, error) {
+	var g grant
+	if err := result.decode(&g); err != nil || g.LeaseID == "" {
+		return nil, err
+	}
+	lease := &Lease{
+		id:      NewSecret(g.LeaseID),
+		members: g.Members,
+		ttl:     milliseconds(g.TTLMs),
+		manager: m,
+		token:   g.FencingToken,
+		expiry:  g.expiry(result.sentAt),
+	}
+	m.renewer.add(lease)
+	return lease, nil
+}
+
+// sendAsHolder sends a request on behalf of a lease's holder.
+func (m *leaseManager) sendAsHolder(ctx context.Context, lease *Lease, method, path string, body Object, wait time.Duration) (response, error) {
+	body["leaseId"] = lease.ID()
+	result, err := m.requester.send(ctx, write(method, path, body, wait))
+	if errors.Is(err, ErrLeaseLost) {
+		_ = lease.end(ErrLeaseLost)
+	}
+	return result, err
+}
+
+// forget stops renewing a lease that another successful request of its holder has released.
+func (m *leaseManager) forget(lease *Lease) {
+	m.renewer.remove(lease)
+	lease.beginRelease(ErrReleased)
+	// A concurrent renewal may have mistaken the release for a loss.
+	lease.setCause(ErrReleased)
+}
+
+func (m *leaseManager) renew(ctx context.Context, lease *Lease) error {
+	sentAt := now()
+	renewed, err := readRenewal(m.requester.send(ctx, renewCall([]string{lease.ID()})))
+	if err == nil {
+		m.renewer.apply([]*Lease{lease}, sentAt, renewed)
+	}
+	return err
+}
+
+// release returns false if the service reports that the lease had already ended.
+func (m *leaseManager) release(lease *Lease) bool {
+	defer m.begin()()
+	m.renewer.remove(lease)
+	return m.releaseIDs([]string{lease.ID()}, lease.Remaining())
+}
+
+// releaseIDs retries for no longer than the leases last, and returns false if the service reports that one had already ended.
+func (m *leaseManager) releaseIDs(ids []string, remaining time.Duration) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), remaining)
+	defer cancel()
+	call := idempotentPost("/v1/leases/release", Object{"leaseIds": ids})
+	call.retryTooMany = true
+	var reply struct{ Lost []string }
+	result, err := m.requester.send(ctx, call)
+	// A retry also reports the leases as lost if the first attempt released them.
+	return err != nil || result.mayBeDuplicate || result.decode(&reply) != nil || len(reply.Lost) == 0
+}
+
+// releaseAbandoned releases a lease that may have been granted after the caller stopped waiting.
+func (m *leaseManager) releaseAbandoned(replay func() (response, error), reopenPath string) {
+	m.inBackground(func() {
+		var g grant
+		if result, err := replay(); err == nil && result.decode(&g) == nil && g.LeaseID != "" {
+			m.releaseUnused(g.LeaseID, milliseconds(g.TTLMs), reopenPath)
+		}
+	})
+}
+
+// releaseUnused releases a lease that the application never received. The reopenPath is set for a lock with a minimum hold time, which a
+// plain release would leave in force.
+func (m *leaseManager) releaseUnused(id string, ttl time.Duration, reopenPath string) {
+	if reopenPath == "" {
+		m.releaseIDs([]string{id}, ttl)
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
+	defer cancel()
+	_ = m.requester.do(ctx, write(http.MethodPost, reopenPath, Object{"leaseId": id, "reopen": true}, 0))
+}
+
+// inBackground runs a cleanup that close waits for.
+func (m *leaseManager) inBackground(cleanup func()) {
+	done := m.begin()
+	go func() {
+		defer done()
+		cleanup()
+	}()
+}
+
+// begin makes close wait until the returned function is called.
+func (m *leaseManager) begin() (done func()) {
+	add := func(delta int) {
+		m.idle.L.Lock()
+		defer m.idle.L.Unlock()
+		m.pending += delta
+		m.idle.Broadcast()
+	}
+	add(1)
+	return func() { add(-1) }
+}
+
+// close releases all leases. The requester is already closed, so no lease is added once the pending acquisitions have ended.
+func (m *leaseManager) close() {
+	m.idle.L.Lock()
+	for m.pending > 0 {
+		m.idle.Wait()
+	}
+	m.idle.L.Unlock()
+	var ids []string
+	var remaining time.Duration
+	for _, lease := range m.renewer.leases() {
+		m.renewer.remove(lease)
+		if lease.beginRelease(ErrClosed) {
+			ids, remaining = append(ids, lease.ID()), longer(remaining, lease.Remaining())
+		}
+	}
+	for _, batch := range batches(ids, maxLeasesPerRequest) {
+		m.releaseIDs(batch, remaining)
+	}
+}
+
+// watchRevocations listens for revoked leases, which their holders would otherwise notice only at the next renewal. An event does not end
+// a lease by itself: it triggers a renewal, whose response decides.
+func (m *leaseManager) watchRevocations(ctx context.Context) {
+	for delay := revocationStreamDelay; sleep(ctx, delay) == nil; delay = rejectedStreamDelay {
+		// If the service rejects the stream, regular renewals still detect a revocation.
+		_ = m.requester.watch(ctx, "/v1/leases/revoked", func(event Event) error {
+			var revoked struct{ FencingToken int64 }
+			err := json.Unmarshal(event.Data, &revoked)
+			m.renewer.renewNow(revoked.FencingToken)
+			return err
+		})
+	}
+}
+
+func renewCall(ids []string) call {
+	return idempotentPost("/v1/leases/renew", Object{"leaseIds": ids})
+}
+
+func readRenewal(result response, err error) (expiries, error) {
+	if err != nil {
+		return nil, err
+	}
+	var reply struct{ Renewed []grant }
+	err = result.decode(&reply)
+	renewed := expiries{}
+	for _, one := range reply.Renewed {
+		renewed[one.LeaseID] = one.expiry(result.sentAt)
+	}
+	return renewed, err
+}

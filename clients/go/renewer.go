@@ -1,0 +1,180 @@
+package lockservice
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// maxCheckInterval bounds how long a loss or a due renewal goes unnoticed after a system suspend, during which timers do not run.
+const maxCheckInterval = time.Second
+
+// expiries maps the id of each renewed lease to its new expiry. Missing leases are lost.
+type expiries = map[string]time.Duration
+
+// A renewer renews leases in batches after a third of their TTL, and ends those that are lost. A hung request does not delay the next one:
+// a renewal is resent every twelfth of the TTL until it succeeds, and goes to the next instance if an earlier request is still in flight.
+//
+// Its goroutine runs only while it has leases.
+type renewer struct {
+	// renew sends one request. The parameter inFlight is the number of earlier requests that have no response yet.
+	renew     func(ids []string, inFlight int) (expiries, error)
+	batchSize int
+	// whileActive is optional, and runs for as long as there are leases.
+	whileActive func(context.Context)
+	changed     chan struct{}
+
+	mu        sync.Mutex
+	due       map[*Lease]time.Duration
+	isRunning bool
+	inFlight  int
+}
+
+func newRenewer(batchSize int, renew func([]string, int) (expiries, error)) *renewer {
+	return &renewer{renew: renew, batchSize: batchSize, due: map[*Lease]time.Duration{}, changed: make(chan struct{}, 1)}
+}
+
+func (r *renewer) add(lease *Lease) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.due[lease] = now() + lease.Remaining() - lease.ttl*2/3
+	if !r.isRunning {
+		r.isRunning = true
+		go r.run()
+	}
+	r.wake()
+}
+
+func (r *renewer) remove(lease *Lease) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.due, lease)
+	r.wake()
+}
+
+func (r *renewer) leases() []*Lease {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	leases := make([]*Lease, 0, len(r.due))
+	for lease := range r.due {
+		leases = append(leases, lease)
+	}
+	return leases
+}
+
+// renewNow renews the leases with the given fencing token, or all leases if it is 0, to find out whether they were revoked.
+func (r *renewer) renewNow(token int64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for lease := range r.due {
+		if token == 0 || lease.FencingToken() == token {
+			r.due[lease] = 0
+		}
+	}
+	r.wake()
+}
+
+func (r *renewer) wake() {
+	select {
+	case r.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (r *renewer) run() {
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	if r.whileActive != nil {
+		go r.whileActive(ctx)
+	}
+	for delay := r.sendDue(); delay > 0; delay = r.sendDue() {
+		timer := time.NewTimer(delay)
+		select {
+		case <-timer.C:
+		case <-r.changed:
+		}
+		timer.Stop()
+	}
+}
+
+// sendDue returns the time until the next check, or 0 if there are no leases left.
+func (r *renewer) sendDue() time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	current, isAnyDue := now(), false
+	var dueSoon []*Lease
+	for lease, due := range r.due {
+		if lease.Check() != nil {
+			delete(r.due, lease)
+			continue
+		}
+		isAnyDue = isAnyDue || due <= current
+		// Include the leases that are due soon, so that they share one request from now on.
+		if due-current <= lease.ttl/6 {
+			dueSoon = append(dueSoon, lease)
+		}
+	}
+	if len(r.due) == 0 {
+		r.isRunning = false
+		return 0
+	}
+	if isAnyDue {
+		for _, lease := range dueSoon {
+			r.due[lease] = current + lease.ttl/12
+		}
+		earlier := r.inFlight
+		for _, batch := range batches(dueSoon, r.batchSize) {
+			r.inFlight++
+			go r.send(batch, earlier)
+		}
+	}
+	delay := maxCheckInterval
+	for lease, due := range r.due {
+		delay = shorter(delay, shorter(due-current, lease.timeUntilLoss()))
+	}
+	return longer(delay, 1)
+}
+
+func (r *renewer) send(leases []*Lease, inFlight int) {
+	ids := make([]string, len(leases))
+	for i, lease := range leases {
+		ids[i] = lease.ID()
+	}
+	sentAt := now()
+	// After an error the next attempt is already scheduled. If none succeeds, the lease notifies its holder through its contexts.
+	if renewed, err := r.renew(ids, inFlight); err == nil {
+		r.apply(leases, sentAt, renewed)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.inFlight--
+}
+
+// apply records the result of a renewal request for these leases.
+func (r *renewer) apply(leases []*Lease, sentAt time.Duration, renewed expiries) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, lease := range leases {
+		if _, isHeld := r.due[lease]; !isHeld {
+			continue
+		}
+		if expiry, ok := renewed[lease.ID()]; ok {
+			lease.extend(expiry)
+			r.due[lease] = sentAt + (expiry-sentAt)/3
+		} else {
+			_ = lease.end(ErrLeaseLost)
+		}
+	}
+	r.wake()
+}
+
+func batches[T any](items []T, size int) [][]T {
+	var result [][]T
+	for ; len(items) > size; items = items[size:] {
+		result = append(result, items[:size])
+	}
+	if len(items) > 0 {
+		result = append(result, items)
+	}
+	return result
+}

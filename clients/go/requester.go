@@ -1,0 +1,355 @@
+package lockservice
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	firstBackoff = 50 * time.Millisecond
+	maxBackoff   = time.Second
+	// The last attempt gets at least this long. Cutting it shorter would needlessly make the outcome of a write unknown.
+	minAttemptTime = time.Second
+	// A hung instance is indistinguishable from one that keeps a waiter waiting, and proxies close silent connections. A waiting request
+	// is therefore resent after this many attempt timeouts (60 s by default). Its idempotency key preserves its queue position.
+	maxAttemptTimeouts = 12
+	// maxRoundTime is the longest wait under one idempotency key. The service keeps a key for 10 minutes, which must also cover retries.
+	maxRoundTime = 9 * time.Minute
+	// retryMargin is how long after the deadline the last attempt may still be sent, and how long it may then take to arrive.
+	retryMargin = 5 * time.Second
+	// Every server accepts an Idempotency-Retention in this range. Its default is at least the upper end.
+	minRetention = 30 * time.Second
+	maxRetention = 600 * time.Second
+	// cleanupTimeout bounds the cleanup after a cancelled call or a panic, so that a process can exit during an outage.
+	cleanupTimeout    = 5 * time.Second
+	outageLogInterval = 10 * time.Second
+)
+
+// A requester sends calls with retries and failover. It stays with one instance until that fails. There are three levels:
+//
+//  1. A call lasts for the caller's whole wait, which may be unlimited. It consists of rounds.
+//  2. A round uses one idempotency key and waits for at most maxRoundTime. It consists of attempts.
+//  3. An attempt is one HTTP exchange with one instance.
+type requester struct {
+	http           *http.Client
+	urls           []string
+	key            Secret
+	retryTimeout   time.Duration
+	attemptTimeout time.Duration
+	retryTooMany   bool
+	logger         Logger
+	closed         chan struct{}
+	closeOnce      sync.Once
+
+	mu            sync.Mutex
+	current       int
+	nextOutageLog time.Duration
+}
+
+// do sends a call and ignores the body of its response.
+func (r *requester) do(ctx context.Context, call call) error {
+	_, err := r.send(ctx, call)
+	return err
+}
+
+// send sends a call until it succeeds, fails permanently, or both its wait and the retry timeout have elapsed.
+func (r *requester) send(ctx context.Context, call call) (result response, err error) {
+	if call.wait <= 0 {
+		return r.sendRound(ctx, call, 0)
+	}
+	err = r.untilClosed(ctx, func(ctx context.Context) error {
+		result, err = r.sendRounds(ctx, call)
+		return err
+	})
+	return result, err
+}
+
+func (r *requester) sendRounds(ctx context.Context, call call) (response, error) {
+	start := now()
+	var unknown error
+	for remaining := call.wait; ; remaining = longer(call.wait-(now()-start), 0) {
+		roundStart, wait := now(), shorter(remaining, maxRoundTime)
+		result, err := r.sendRound(ctx, call, wait)
+		if errors.Is(err, ErrOutcomeUnknown) {
+			unknown = err
+		} else if errors.Is(err, ErrUnavailable) && unknown != nil {
+			// ErrUnavailable promises that nothing was applied, which must also hold for the earlier rounds.
+			err = unknown
+		}
+		if remaining <= maxRoundTime {
+			return result, err
+		}
+
+		waitedInFull := now()-roundStart >= wait-maxBackoff
+		left := call.wait - (now() - start)
+		delay := maxBackoff
+		var problem *Error
+		switch {
+		case err == nil:
+			// A read that waited in full has probably timed out. If its condition is met after all, the next round returns at once.
+			isEmpty := call.isEmpty != nil && call.isEmpty(result) || call.method == http.MethodGet && waitedInFull
+			if !isEmpty {
+				return result, nil
+			}
+		case !errors.As(err, &problem):
+			return result, err
+		case problem.isTransient():
+			r.logOutage(call.path, problem)
+			delay, waitedInFull = jitter(longer(problem.RetryAfter, maxBackoff), 0.25), false
+		case problem.isWaitTimeout(waitedInFull, left):
+			// The service rejects a wait at once if it knows that the round is too short, for example because of a minimum hold time.
+			delay = longer(maxBackoff, problem.RetryAfter-maxRoundTime)
+		default:
+			return result, err
+		}
+		if !waitedInFull {
+			if err := sleep(ctx, shorter(delay, left)); err != nil {
+				return response{}, err
+			}
+		}
+	}
+}
+
+func (r *requester) sendRound(ctx context.Context, call call, wait time.Duration) (response, error) {
+	call, err := call.encode(wait)
+	if err != nil {
+		return response{}, err
+	}
+	if call.needsKey {
+		call = call.with("Idempotency-Key", hex.EncodeToString(randomBytes(16)))
+		// The key's record must outlast all attempts, including a slow upload in the last one.
+		retention := longer(minRetention, wait+shorter(r.retryTimeout, maxRetention)+2*retryMargin+uploadTime(call.bytes()))
+		if retention <= maxRetention {
+			call = call.with("Idempotency-Retention", fmt.Sprint(roundUp(retention, time.Second)))
+		}
+	}
+	result, err := r.retry(ctx, call)
+	if err != nil && ctx.Err() != nil && result.mayBeDuplicate && call.onAbandoned != nil {
+		call.onAbandoned(func() (response, error) {
+			ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
+			defer cancel()
+			return r.retry(ctx, call.withShorterWait(0))
+		})
+	}
+	return result, err
+}
+
+// retry sends an encoded call until its wait has elapsed and the retry timeout is used up. Time spent waiting in the service does not
+// count as retry time. Even after an error, mayBeDuplicate reports whether an attempt may have been applied.
+func (r *requester) retry(ctx context.Context, call call) (response, error) {
+	start, waited, backoff := now(), time.Duration(0), firstBackoff
+	// retryTime is measured from start. The cap keeps a RetryTimeout of Forever from overflowing.
+	retryTime := func() time.Duration { return longer(call.wait, shorter(r.retryTimeout, Forever/2)+waited) }
+	var unknown *Error
+	fail := func(err error) (response, error) { return response{mayBeDuplicate: unknown != nil}, err }
+	for attempts := 1; ; attempts++ {
+		next := call
+		if attempts > 1 && call.wait > 0 {
+			next = call.withShorterWait(longer(call.wait-(now()-start), 0))
+		}
+		timeout := shorter(r.attemptTimeout, longer(retryTime()-(now()-start), minAttemptTime))
+		result := r.attempt(ctx, next, timeout, 0)
+		problem := result.problem
+		if problem == nil {
+			result.mayBeDuplicate = unknown != nil
+			return result.response, nil
+		}
+		if result.isAmbiguous && call.method != http.MethodGet {
+			detail := "the request may or may not have been applied: " + problem.Detail
+			unknown = &Error{Code: codeOutcomeUnknown, Status: problem.Status, Detail: detail, Problem: problem.Problem}
+		}
+		if ctx.Err() != nil {
+			return fail(ctx.Err())
+		}
+		if !problem.isTransient() {
+			return fail(problem)
+		}
+
+		waited += shorter(now()-result.sentAt, next.wait)
+		deadline := start + retryTime()
+		isTooMany := problem.Status == http.StatusTooManyRequests
+		if isTooMany && !r.retryTooMany && !call.retryTooMany && unknown == nil {
+			deadline = start + call.wait
+		}
+		retryAfter := problem.RetryAfter
+		if !isTooMany && attempts%len(r.urls) != 0 {
+			// Retry-After of an unavailable instance says nothing about the instances that have not been tried yet.
+			retryAfter = 0
+		}
+		failure := orDefault(unknown, problem)
+		if now()+retryAfter >= deadline {
+			return fail(failure)
+		}
+		if call.wait > 0 && !result.isReconnect {
+			r.logOutage(call.path, problem)
+		}
+		delay := longer(jitter(retryAfter, 0.25), jitter(backoff/2, 1))
+		backoff = shorter(2*backoff, maxBackoff)
+		if err := sleep(ctx, shorter(delay, deadline-now())); err != nil {
+			return fail(err)
+		}
+		if now() > deadline+retryMargin {
+			// The process was suspended. The idempotency record may be gone, so a retry could be applied twice.
+			return fail(failure)
+		}
+	}
+}
+
+// sendOnce makes a single attempt, at the instance that is skip positions after the current one.
+func (r *requester) sendOnce(ctx context.Context, call call, skip int) (response, error) {
+	call, err := call.encode(0)
+	if err != nil {
+		return response{}, err
+	}
+	result := r.attempt(ctx, call, r.attemptTimeout, skip)
+	if result.problem == nil {
+		return result.response, nil
+	}
+	if ctx.Err() != nil {
+		return response{}, ctx.Err()
+	}
+	return response{}, result.problem
+}
+
+type attemptResult struct {
+	response
+	// problem is nil if the attempt succeeded.
+	problem *Error
+	// isAmbiguous is set if a failed attempt may nevertheless have been applied.
+	isAmbiguous bool
+	// isReconnect is set if the client itself ended a waiting attempt in order to resend it.
+	isReconnect bool
+}
+
+func (r *requester) attempt(ctx context.Context, call call, timeout time.Duration, skip int) attemptResult {
+	maxTime := maxAttemptTimeouts * r.attemptTimeout
+	responseTimeout := shorter(call.wait+timeout, maxTime) + shorter(uploadTime(call.bytes()), maxDrainTime)
+	a := newAttempt(ctx, timeout, responseTimeout)
+	defer a.end()
+	baseURL := r.baseURL(skip)
+	result := attemptResult{response: response{sentAt: now()}}
+	if ctx.Err() != nil {
+		result.problem = a.unreachable(baseURL, ctx.Err())
+		return result
+	}
+	httpResponse, err := r.open(a, baseURL, call, responseTimeout)
+	if err == nil {
+		defer httpResponse.Body.Close()
+		result.body, err = io.ReadAll(a.track(httpResponse.Body, r.attemptTimeout))
+	}
+	if err != nil {
+		if ctx.Err() == nil {
+			r.failOver(baseURL)
+		}
+		result.problem, result.isAmbiguous = a.unreachable(baseURL, err), a.mayHaveBeenSent()
+		result.isReconnect = result.isAmbiguous && a.timedOut.Load() && call.wait+timeout > maxTime
+		return result
+	}
+	status := httpResponse.StatusCode
+	result.status, result.header = status, httpResponse.Header
+	if status >= http.StatusBadGateway {
+		r.failOver(baseURL)
+	}
+	if status >= http.StatusMultipleChoices && status != http.StatusNotModified {
+		result.problem = parseProblem(httpResponse, result.body)
+		result.isAmbiguous = status == http.StatusBadGateway || status == http.StatusGatewayTimeout || result.problem.Code == codeInProgress
+	}
+	return result
+}
+
+func (r *requester) open(a *attempt, baseURL string, call call, timeout time.Duration) (*http.Response, error) {
+	request, err := a.newRequest(call.method, baseURL+call.path, call.bytes(), timeout)
+	if err != nil {
+		return nil, err
+	}
+	for name, value := range call.header {
+		request.Header.Set(name, value)
+	}
+	if key := r.key.reveal(); key != "" {
+		request.Header.Set("Authorization", "Bearer "+key)
+	}
+	return r.http.Do(request)
+}
+
+func (r *requester) baseURL(skip int) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.urls[(r.current+skip)%len(r.urls)]
+}
+
+// failOver switches to the next instance. Concurrent calls that fail at the same instance advance by one instance in total.
+func (r *requester) failOver(from string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.urls[r.current] == from {
+		r.current = (r.current + 1) % len(r.urls)
+	}
+}
+
+// backOff is for loops that retry indefinitely. After a transient error it logs, waits for Retry-After and returns nil. It returns any
+// other error unchanged.
+func (r *requester) backOff(ctx context.Context, path string, err error) error {
+	var problem *Error
+	if !errors.As(err, &problem) || !problem.isTransient() {
+		return err
+	}
+	r.logOutage(path, problem)
+	return sleep(ctx, jitter(longer(problem.RetryAfter, maxBackoff), 0.25))
+}
+
+func (r *requester) logOutage(path string, problem *Error) {
+	r.mu.Lock()
+	isDue := now() >= r.nextOutageLog
+	if isDue {
+		r.nextOutageLog = now() + outageLogInterval
+	}
+	r.mu.Unlock()
+	if isDue {
+		path, _, _ = strings.Cut(path, "?")
+		r.logger.Printf("lockservice: retrying %s: %s (%s)", path, problem.Detail, problem.Code)
+	}
+}
+
+// untilClosed runs wait with a context that also ends when the client is closed, and returns [ErrClosed] in that case.
+func (r *requester) untilClosed(parent context.Context, wait func(context.Context) error) error {
+	select {
+	case <-r.closed:
+		return ErrClosed
+	default:
+	}
+	ctx, cancel := context.WithCancel(parent)
+	defer cancel()
+	go func() {
+		select {
+		case <-r.closed:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	err := wait(ctx)
+	if errors.Is(err, context.Canceled) && ctx.Err() != nil && parent.Err() == nil {
+		return ErrClosed
+	}
+	return err
+}
+
+// runLoop runs a consumer or watcher. The end of the context is the normal way to stop one, so that is not an error.
+func (r *requester) runLoop(ctx context.Context, loop func(context.Context) error) error {
+	err := r.untilClosed(ctx, loop)
+	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
+		return nil
+	}
+	return err
+}
+
+// close ends all waits. Other calls still work, so that leases can be released and messages acknowledged.
+func (r *requester) close() {
+	r.closeOnce.Do(func() { close(r.closed) })
+}

@@ -1,0 +1,133 @@
+package lockservice
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// A write completes when the data is in the socket buffer, not when it has arrived. The client cannot observe how the buffers drain,
+	// so it assumes this rate in bytes per second, for at most maxDrainTime.
+	minUploadRate = 32 * 1024
+	maxDrainTime  = 15 * time.Second
+)
+
+func newHTTPClient(custom *http.Client) *http.Client {
+	var client http.Client
+	if custom != nil {
+		client = *custom
+	} else {
+		client.Transport = &http.Transport{
+			Proxy:       proxyUnlessLoopback,
+			DialContext: (&net.Dialer{Timeout: 30 * time.Second, KeepAlive: 5 * time.Second}).DialContext,
+			// With HTTP/2 all calls would share one connection, so a retry would go to the same dead host.
+			ForceAttemptHTTP2:   false,
+			MaxIdleConnsPerHost: 100,
+			IdleConnTimeout:     time.Minute,
+			TLSHandshakeTimeout: 30 * time.Second,
+		}
+	}
+	// A total timeout would cut off waits and slow transfers, and a redirect could leak the key.
+	client.Timeout = 0
+	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return &client
+}
+
+// proxyUnlessLoopback adds the spellings of the local host that [http.ProxyFromEnvironment] would send to the proxy.
+func proxyUnlessLoopback(request *http.Request) (*url.URL, error) {
+	host := strings.TrimSuffix(strings.ToLower(request.URL.Hostname()), ".")
+	if host == "localhost" || strings.HasSuffix(host, ".localhost") || net.ParseIP(host).IsUnspecified() {
+		return nil, nil
+	}
+	return http.ProxyFromEnvironment(request)
+}
+
+// An attempt is one HTTP exchange. It enforces the inactivity timeout, and records whether the request may have reached the service.
+type attempt struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+	timer  *time.Timer
+	// net/http sets these from its own goroutines.
+	timedOut, dialed, connected atomic.Bool
+}
+
+// newAttempt starts the timer. The caller must call end.
+func newAttempt(parent context.Context, connectTimeout, responseTimeout time.Duration) *attempt {
+	a := &attempt{}
+	a.ctx, a.cancel = context.WithCancel(httptrace.WithClientTrace(parent, &httptrace.ClientTrace{
+		GetConn: func(string) {
+			a.dialed.Store(true)
+			a.timer.Reset(connectTimeout)
+		},
+		GotConn: func(httptrace.GotConnInfo) {
+			a.connected.Store(true)
+			a.timer.Reset(responseTimeout)
+		},
+	}))
+	a.timer = time.AfterFunc(responseTimeout, func() {
+		a.timedOut.Store(true)
+		a.cancel()
+	})
+	return a
+}
+
+func (a *attempt) end() {
+	a.timer.Stop()
+	a.cancel()
+}
+
+// mayHaveBeenSent is false only if the transport tried to connect and failed. A custom transport may not report its progress at all.
+func (a *attempt) mayHaveBeenSent() bool {
+	return a.connected.Load() || !a.dialed.Load()
+}
+
+// newRequest returns a request whose upload restarts the timer as it progresses.
+func (a *attempt) newRequest(method, target string, body []byte, timeout time.Duration) (*http.Request, error) {
+	request, err := http.NewRequestWithContext(a.ctx, method, target, bytes.NewReader(body))
+	if err == nil && len(body) > minUploadRate {
+		request.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(a.track(bytes.NewReader(body), timeout)), nil }
+		request.Body, err = request.GetBody()
+	}
+	return request, err
+}
+
+// track returns a reader that restarts the timer on every read.
+func (a *attempt) track(reader io.Reader, timeout time.Duration) io.Reader {
+	return trackedReader{reader, func() { a.timer.Reset(timeout) }}
+}
+
+// unreachable describes a failure without the request's URL, whose query may contain a lease id.
+func (a *attempt) unreachable(baseURL string, err error) *Error {
+	var withURL *url.Error
+	if a.timedOut.Load() {
+		err = errors.New("timed out")
+	} else if errors.As(err, &withURL) {
+		err = withURL.Err
+	}
+	return &Error{Code: codeUnreachable, Detail: fmt.Sprintf("cannot reach %s: %v", baseURL, err)}
+}
+
+type trackedReader struct {
+	reader io.Reader
+	onRead func()
+}
+
+func (r trackedReader) Read(buffer []byte) (int, error) {
+	r.onRead()
+	return r.reader.Read(buffer)
+}
+
+// uploadTime is how long a body takes at minUploadRate, rounded down to seconds.
+func uploadTime(body []byte) time.Duration {
+	return time.Duration(len(body)/minUploadRate) * time.Second
+}

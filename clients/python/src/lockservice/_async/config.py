@@ -1,0 +1,96 @@
+"""Shared configuration."""
+
+from __future__ import annotations
+
+import json
+import logging
+from collections.abc import AsyncGenerator
+from dataclasses import replace
+from typing import Any
+
+from .._clock import to_ms
+from .._http.messages import Request, Response, keyed_request
+from .._json import parse
+from ..errors import NotFound, ServiceError
+from ..models import ConfigState, ConfigValue
+from .resource import AsyncResource
+from .runtime import sleep
+
+_log = logging.getLogger("lockservice")
+
+_WATCH_WAIT = 60.0
+"""The seconds for which one request waits for a change."""
+
+
+class AsyncConfig(AsyncResource):
+    """A versioned configuration key."""
+
+    _collection = "config"
+
+    async def get(self, *, version: int | None = None) -> ConfigValue:
+        """Returns the current value or an earlier ``version``. Raises ``NotFound`` if there is none."""
+        return _value(await self._session.transport.send(Request("GET", self._path(version=version))))
+
+    async def put(
+        self,
+        value: Any,
+        *,
+        etag: str | None = None,
+        is_new: bool = False,
+        lease_id: str | None = None,
+        comment: str | None = None,
+    ) -> ConfigState:
+        """Stores ``bytes`` unchanged, and any other value as JSON.
+
+        Raises ``PreconditionFailed`` if the current ETag is not ``etag``, or with ``is_new`` if the key exists. With
+        ``lease_id``, the key is deleted when that lease ends.
+        """
+        request = keyed_request("PUT", self._path(comment=comment, leaseId=lease_id), if_match=etag, is_new=is_new)
+        if isinstance(value, bytes):
+            request = replace(request, body=value).with_headers({"Content-Type": "application/octet-stream"})
+        else:
+            request = replace(request, body=json.dumps(value, allow_nan=False).encode())
+        return parse(ConfigState, await self._session.send(request))
+
+    async def remove(self, *, etag: str | None = None, reason: str | None = None) -> None:
+        """Deletes the key. Raises ``PreconditionFailed`` if the current ETag is not ``etag``."""
+        await self._delete(if_match=etag, reason=reason)
+
+    async def history(self) -> list[ConfigState]:
+        """Returns the retained versions, newest first."""
+        return [parse(ConfigState, item) for item in (await self._get("history"))["items"]]
+
+    async def roll_back(self, version: int, *, reason: str | None = None) -> ConfigState:
+        """Stores the value of an earlier version as a new version."""
+        return parse(ConfigState, await self._post("rollback", {"version": version}, reason=reason))
+
+    async def watch(self) -> AsyncGenerator[ConfigValue | None, None]:
+        """Yields the current value and then each new one, or None for a missing key. It continues through outages."""
+        known: ConfigValue | None = None
+        wait = 0.0
+        while True:
+            headers = {"If-None-Match": known.etag} if known else {}
+            request = Request("GET", self._path(waitMs=to_ms(wait)), headers=headers, wait=wait)
+            try:
+                response = await self._session.transport.send(request)
+                latest = known if response.status == 304 else _value(response)
+            except NotFound:
+                latest = None
+            except ServiceError as error:
+                if not error.is_transient:
+                    raise
+                _log.warning("Watching %r failed, retrying: %s", self.name, error)
+                await sleep(error.retry_after or 1)
+                continue
+            if latest is not known or not wait:
+                yield latest
+            known, wait = latest, _WATCH_WAIT
+
+
+def _value(response: Response) -> ConfigValue:
+    content_type, etag = response.headers.get("content-type", ""), response.headers.get("etag", "")
+    if content_type.startswith("application/json"):
+        return ConfigValue(response.json(), etag)
+    if content_type.startswith("text/"):
+        return ConfigValue(response.body.decode(), etag)
+    return ConfigValue(response.body, etag)

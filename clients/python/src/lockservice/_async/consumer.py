@@ -1,0 +1,84 @@
+"""Runs message handlers as asyncio tasks."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+from collections.abc import Awaitable, Callable
+
+from .._leases.message import Message
+from .deliveries import AsyncDeliveries, ends_consumer
+from .runtime import TaskInterrupt, call, on_stop
+
+
+class AsyncConsumer:
+    """Dequeues only as many messages as there are free handler slots, so no leased message waits in a buffer."""
+
+    def __init__(
+        self, deliveries: AsyncDeliveries, handler: Callable[[Message], Awaitable[object]], concurrency: int
+    ) -> None:
+        self._deliveries = deliveries
+        self._handler = handler
+        self._concurrency = concurrency
+        self._running: set[asyncio.Task[None]] = set()
+        self._interrupt = TaskInterrupt()
+        self._is_aborting = False
+        self._fatal: BaseException | None = None
+
+    async def run(self, stop: asyncio.Event | None) -> None:
+        try:
+            with self._interrupt, on_stop(stop, self._interrupt.trigger):
+                while self._fatal is None and not (stop and stop.is_set()):
+                    await self._fill_free_slots()
+        finally:
+            self._deliveries.begin_stopping()
+            await self._drain()
+        if self._fatal is not None:
+            raise self._fatal
+
+    async def _fill_free_slots(self) -> None:
+        if len(self._running) >= self._concurrency:
+            await asyncio.wait(self._running, return_when=asyncio.FIRST_COMPLETED)
+            return
+        for message in await self._deliveries.poll(self._concurrency - len(self._running)):
+            task = asyncio.create_task(self._handle(message))
+            self._running.add(task)
+            task.add_done_callback(functools.partial(self._on_done, message))
+
+    async def _drain(self) -> None:
+        """Waits for the running handlers. If this wait is cancelled too, the handlers are cancelled."""
+        try:
+            if self._running:
+                await asyncio.wait(self._running)
+        except asyncio.CancelledError:
+            self._is_aborting = True
+            for task in self._running:
+                task.cancel()
+            if self._running:
+                await asyncio.wait(self._running)
+            raise
+
+    async def _handle(self, message: Message) -> None:
+        failure: BaseException | None = None
+        try:
+            await call(self._handler, message)
+        except BaseException as error:
+            # SystemExit is caught too: escaping from a task, it would stop the loop before the message is returned.
+            if self._is_aborting or isinstance(error, GeneratorExit):
+                raise
+            failure = error
+            if ends_consumer(error):
+                self._fail(error)
+        # A handler that swallowed the cancellation has not necessarily completed its work.
+        if not self._is_aborting:
+            await self._deliveries.settle(message, failure)
+
+    def _on_done(self, message: Message, task: asyncio.Task[None]) -> None:
+        self._running.discard(task)
+        self._deliveries.abandon(message)
+        if not task.cancelled() and (error := task.exception()):
+            self._fail(error)
+
+    def _fail(self, error: BaseException) -> None:
+        self._fatal = self._fatal or error
+        self._interrupt.trigger()

@@ -1,0 +1,55 @@
+"""Counters."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .._clock import Duration
+from .._http.messages import keyed_request
+from .._json import fields, parse
+from ..models import CounterState
+from .resource import AsyncResource
+
+
+class AsyncCounter(AsyncResource):
+    """An atomic signed 64-bit counter."""
+
+    _collection = "counters"
+
+    async def increment(
+        self, by: int = 1, *, min: int | None = None, max: int | None = None, initial: int | None = None
+    ) -> int:
+        """Adds ``by``, which may be negative, exactly once and returns the new value.
+
+        A new counter starts at ``initial``, or 0. Raises ``CounterOutOfRange`` if the result would be below ``min``
+        or above ``max``.
+        """
+        return int((await self._post("increment", fields(by=by, min=min, max=max, initial=initial)))["value"])
+
+    async def get(self, *, at_least: int | None = None, at_most: int | None = None, wait: Duration = 0) -> CounterState:
+        """Returns the counter, after waiting up to ``wait`` for its value to be within the bounds.
+
+        Raises ``NotFound`` if it does not exist, and ``CounterOutOfRange`` if it stays outside the bounds.
+        """
+
+        def is_within_bounds(body: Any) -> bool:
+            return (at_least is None or body["value"] >= at_least) and (at_most is None or body["value"] <= at_most)
+
+        codes = ("not-found", "counter-out-of-range")
+        body = await self._get_when(wait, is_within_bounds, codes, atLeast=at_least, atMost=at_most)
+        return parse(CounterState, body)
+
+    async def set(
+        self, value: int, *, version: int | None = None, is_new: bool = False, reason: str | None = None
+    ) -> CounterState:
+        """Sets the value.
+
+        Raises ``PreconditionFailed`` if the current version is not ``version``, or with ``is_new`` if it exists.
+        """
+        etag = None if version is None else f'"{version}"'
+        request = keyed_request("PUT", self._path(reason=reason), {"value": value}, if_match=etag, is_new=is_new)
+        return parse(CounterState, await self._session.send(request))
+
+    async def remove(self, *, reason: str | None = None) -> None:
+        """Deletes the counter."""
+        await self._delete(reason=reason)

@@ -1,0 +1,128 @@
+"""Dequeues messages and settles them. ``consumer.py`` adds the concurrency."""
+
+from __future__ import annotations
+
+import functools
+import logging
+import math
+from dataclasses import replace
+
+from .._callbacks import IncompleteCall
+from .._clock import Duration, now, to_ms, to_seconds
+from .._http.messages import json_request, keyed_request
+from .._json import parse
+from .._leases.keeper import MAX_MESSAGES_PER_REQUEST
+from .._leases.message import Message
+from .._leases.state import LeaseState
+from ..errors import LeaseLost, ServiceError
+from .resource import AsyncResource
+from .runtime import sleep
+
+_log = logging.getLogger("lockservice")
+
+_POLL_WAIT = 30.0
+"""The seconds for which a consumer's request waits for messages. Common proxy timeouts are longer."""
+_MAX_REASON_LENGTH = 1000
+_STOPPING_TIMEOUT = 10.0
+"""The seconds for which a stopping consumer retries an ack or nack. Kubernetes kills a process 30 s after SIGTERM."""
+
+
+class AsyncDeliveries:
+    """The requests of one consumer."""
+
+    def __init__(self, queue: AsyncResource, lease: Duration, retry_delay: Duration | None = None) -> None:
+        self._queue = queue
+        self._lease = to_seconds("lease", lease)
+        self._retry_delay = None if retry_delay is None else to_seconds("retry_delay", retry_delay)
+        self._keeper = queue._session.keeper
+        self._renewer = self._keeper.message_renewer(queue._path(), to_ms(self._lease))
+        self._stopped_at = math.inf
+
+    def begin_stopping(self) -> None:
+        """Limits the retries of every ack and nack, including those in flight. Any thread may call this."""
+        self._stopped_at = min(self._stopped_at, now())
+
+    async def dequeue(self, max_messages: int, wait: float) -> list[Message]:
+        session = self._queue._session
+        body = {"max": max_messages, "leaseMs": to_ms(self._lease), "owner": session.owner}
+        response = await session.long_poll(
+            self._queue._waiting_post("dequeue", body),
+            wait,
+            is_final=lambda result: bool(result["messages"]),
+            on_abandoned=functools.partial(self._keeper.undo_dequeue, self._queue._path()),
+        )
+        messages = [parse(Message, item) for item in response.json()["messages"]]
+        # The response does not say how long the request waited, so the leases count from when it was sent. After a
+        # long wait, little would remain of them by that count, so they are extended first.
+        counted_from = response.sent_at
+        if messages and now() - counted_from > self._lease / 10:
+            messages, counted_from = await self._extend(messages)
+        for message in messages:
+            message._state = LeaseState(
+                message.lease_id, 0, self._lease, counted_from + self._lease, message.message_id
+            )
+        return messages
+
+    async def poll(self, max_messages: int) -> list[Message]:
+        """Waits for messages and starts renewing their leases. An outage is logged and yields no messages."""
+        try:
+            messages = await self.dequeue(min(max_messages, MAX_MESSAGES_PER_REQUEST), _POLL_WAIT)
+        except ServiceError as error:
+            if not error.is_transient:
+                raise
+            _log.warning("Dequeuing from %r failed, retrying: %s", self._queue.name, error)
+            await sleep(error.retry_after or 1)
+            return []
+        for message in messages:
+            self._renewer.add(message._state)
+        return messages
+
+    async def settle(self, message: Message, failure: BaseException | None) -> None:
+        """Acknowledges the message, or returns it to the queue if its handler raised ``failure``."""
+        body: dict[str, object] = {"leaseIds": [message.lease_id]}
+        if failure is not None:
+            if not ends_consumer(failure):
+                template = "The handler failed on message %s of %r, delivery %d."
+                _log.error(template, message.message_id, self._queue.name, message.delivery_count, exc_info=failure)
+            reason = f"{type(failure).__name__}: {failure}".replace(message.lease_id, "<redacted>")
+            body["reason"] = reason.encode(errors="replace").decode()[:_MAX_REASON_LENGTH]
+            if self._retry_delay is not None:
+                body["delayMs"] = to_ms(self._retry_delay)
+        message._state.is_ending = True
+        started_at = now()
+        request = keyed_request("POST", self._queue._path("ack" if failure is None else "nack"), body)
+        request = replace(request, cutoff=lambda: max(started_at, self._stopped_at) + _STOPPING_TIMEOUT)
+        try:
+            await self._queue._session.send(request)
+        except ServiceError as error:
+            _log.warning("Message %s of %r may be delivered again: %s", message.message_id, self._queue.name, error)
+        self._stop_renewing(message)
+
+    def abandon(self, message: Message) -> None:
+        """Returns the message to the queue in the background, unless it has been settled."""
+        if self._stop_renewing(message):
+            self._keeper.return_messages(self._queue._path(), [message.lease_id])
+
+    def _stop_renewing(self, message: Message) -> bool:
+        self._renewer.remove(message._state)
+        return message._state.mark_released()
+
+    async def _extend(self, messages: list[Message]) -> tuple[list[Message], float]:
+        lease_ids = [message.lease_id for message in messages]
+        body = {"leaseIds": lease_ids, "leaseMs": to_ms(self._lease)}
+        try:
+            response = await self._queue._session.transport.send(
+                json_request("POST", self._queue._path("extend"), body)
+            )
+        except LeaseLost:
+            return [], now()
+        except BaseException:
+            self._keeper.return_messages(self._queue._path(), lease_ids)
+            raise
+        lost = response.json()["lost"]
+        return [message for message in messages if message.lease_id not in lost], response.sent_at
+
+
+def ends_consumer(failure: BaseException) -> bool:
+    """Whether a handler's exception is a request to exit, or a programming error that every message would hit."""
+    return isinstance(failure, SystemExit | KeyboardInterrupt | IncompleteCall)

@@ -1,0 +1,61 @@
+"""Group membership and partition assignment."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from .._clock import Duration, wait_seconds
+from .._json import fields, parse
+from .._leases.state import LeaseState
+from ..models import Assignment, GroupState, Partition
+from .lease import AsyncAcquirable, AsyncLease
+from .resource import AsyncObservable
+
+
+class AsyncMembership(AsyncLease):
+    """A member's lease."""
+
+    async def assignment(
+        self, partitions: int, *, released: Iterable[Partition] = (), after: int | None = None, wait: Duration = 0
+    ) -> Assignment:
+        """Returns this member's share of the partitions. All members must pass the same number of ``partitions``.
+
+        ``released`` hands back revoked partitions. The call waits up to ``wait`` for a generation above ``after``.
+        """
+        returned = [fields(partition=item.partition, fencing_token=item.fencing_token) for item in released]
+        body = fields(lease_id=self.lease_id, partitions=partitions, released=returned, after=after)
+        # The service may respond early so that the member checks in on time. Every response is therefore final.
+        response = await self._session.long_poll(self._resource._waiting_post("assignment", body), wait_seconds(wait))
+        return parse(Assignment, response.json())
+
+
+class AsyncGroup(AsyncAcquirable[AsyncMembership], AsyncObservable):
+    """A group of live processes. As a context manager it joins the group for the block."""
+
+    _collection = "groups"
+    _action = "join"
+    _owner_field = "member"
+
+    async def join(self) -> AsyncMembership:
+        """Joins the group. An existing member with the same name is replaced."""
+        return await self._acquire()
+
+    async def get(self, *, members: int | None = None, after: int | None = None, wait: Duration = 0) -> GroupState:
+        """Returns the members. Waits up to ``wait`` for a generation above ``after``, or for a number of ``members``.
+
+        Raises ``TooFewMembers`` if that number is not reached.
+        """
+
+        def has_changed(body: Any) -> bool:
+            return after is None or body["generation"] > after
+
+        body = await self._get_when(wait, has_changed, ("too-few-members",), members=members, after=after)
+        return parse(GroupState, body)
+
+    async def remove(self, member: str, *, reason: str | None = None) -> None:
+        """Removes a member by revoking its lease."""
+        await self._delete(member=member, reason=reason)
+
+    def _new_lease(self, grant: Any, state: LeaseState) -> AsyncMembership:
+        return AsyncMembership(self, state)

@@ -1,0 +1,53 @@
+"""Semaphores, and pools of named resources."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from .._json import fields, parse
+from .._leases.state import LeaseState
+from ..models import SemaphoreState
+from .lease import AsyncAcquirable, AsyncLease
+from .resource import AsyncObservable, AsyncResource
+
+
+class AsyncPermitLease(AsyncLease):
+    """Held permits. ``permits`` is their number. In a pool, ``members`` names the resources that were assigned."""
+
+    def __init__(self, resource: AsyncResource, state: LeaseState, permits: int, members: list[str]) -> None:
+        super().__init__(resource, state)
+        self.permits = permits
+        self.members = members
+
+
+class AsyncSemaphore(AsyncAcquirable[AsyncPermitLease], AsyncObservable):
+    """A counting semaphore. Use it as a context manager or decorator."""
+
+    _collection = "semaphores"
+    _timeout_code = "no-permits"
+
+    async def acquire(self) -> AsyncPermitLease:
+        """Acquires the permits. Raises ``NoPermits`` if they are not available within the handle's ``wait``."""
+        return await self._acquire()
+
+    async def get(self) -> SemaphoreState:
+        """Returns the limit, the holders and the waiters. Raises ``NotFound`` if the semaphore does not exist."""
+        return parse(SemaphoreState, await self._get())
+
+    async def set(
+        self, limit: int | None = None, *, members: Sequence[str] | None = None, reason: str | None = None
+    ) -> SemaphoreState:
+        """Creates or changes a permanent semaphore. Pass ``members`` instead of ``limit`` for a pool."""
+        return parse(SemaphoreState, await self._put(fields(limit=limit, members=members), reason=reason))
+
+    async def remove(self, *, reason: str | None = None) -> None:
+        """Deletes the semaphore. Fails with the code ``in-use`` while permits are held."""
+        await self._delete(reason=reason)
+
+    async def force_release(self, *, reason: str | None = None) -> None:
+        """Deletes the semaphore and revokes all its leases."""
+        await self._delete(force=True, reason=reason)
+
+    def _new_lease(self, grant: Any, state: LeaseState) -> AsyncPermitLease:
+        return AsyncPermitLease(self, state, grant["permits"], grant.get("members", []))

@@ -1,0 +1,89 @@
+"""Cancellation of blocking calls from another thread."""
+
+from __future__ import annotations
+
+import contextlib
+import queue
+import threading
+from collections.abc import Callable, Iterator
+from contextvars import ContextVar
+
+_STOP_POLL_INTERVAL = 0.1
+
+
+class Cancelled(BaseException):
+    """Unwinds a blocking call whose token was cancelled. It never reaches the application."""
+
+
+class CancelToken:
+    """Interrupts the requests and retry delays inside ``with token.applied():``. Any thread may cancel it."""
+
+    def __init__(self) -> None:
+        self.is_cancelled = False
+        self._callbacks: set[Callable[[], object]] = set()
+
+    def cancel(self) -> None:
+        # The flag is set before the callbacks are copied, and on_cancel() does the reverse. No callback can be missed.
+        self.is_cancelled = True
+        for callback in self._callbacks.copy():
+            callback()
+
+    @contextlib.contextmanager
+    def on_cancel(self, callback: Callable[[], object]) -> Iterator[None]:
+        """Calls ``callback``, possibly more than once, if the token is cancelled before or during the block."""
+        self._callbacks.add(callback)
+        try:
+            if self.is_cancelled:
+                callback()
+            yield
+        finally:
+            self._callbacks.discard(callback)
+
+    @contextlib.contextmanager
+    def applied(self) -> Iterator[None]:
+        """Makes this the current token inside a ``with`` block, and suppresses the token's own cancellation."""
+        previous = _current.set(self)
+        try:
+            with contextlib.suppress(Cancelled):
+                yield
+        finally:
+            _current.reset(previous)
+
+    @contextlib.contextmanager
+    def linked_to(self, stop: threading.Event | None) -> Iterator[None]:
+        """Cancels the token when ``stop`` is set during the block.
+
+        A helper thread waits for the event. If the main thread did, a signal handler that calls ``stop.set()`` could
+        deadlock on the event's internal lock.
+        """
+        finished = False
+
+        def watch(event: threading.Event) -> None:
+            while not finished:
+                if event.wait(_STOP_POLL_INTERVAL):
+                    self.cancel()
+                    return
+
+        if stop is not None:
+            threading.Thread(target=watch, args=(stop,), name="lockservice-stop", daemon=True).start()
+        try:
+            yield
+        finally:
+            finished = True
+
+    def raise_if_cancelled(self) -> None:
+        if self.is_cancelled:
+            raise Cancelled
+
+    def sleep(self, seconds: float) -> None:
+        wakeups: queue.SimpleQueue[None] = queue.SimpleQueue()
+        with self.on_cancel(lambda: wakeups.put(None)), contextlib.suppress(queue.Empty):
+            wakeups.get(timeout=seconds)
+        self.raise_if_cancelled()
+
+
+_current: ContextVar[CancelToken | None] = ContextVar("lockservice_cancel_token", default=None)
+
+
+def current_token() -> CancelToken:
+    return _current.get() or CancelToken()

@@ -1,0 +1,133 @@
+"""Single HTTP connections.
+
+Each connection is an httpx transport that serves one request at a time, and a connection is discarded after any error.
+A shared ``httpx.Client`` does not fit: it cannot abort one blocked long poll from another thread, older versions leak
+pool entries when a task is cancelled, and it logs URLs, which can contain a lease id.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import socket
+from collections.abc import AsyncIterator, Iterator, Mapping
+from typing import Any
+
+import httpx
+
+from ..errors import OutcomeUnknown, ServiceError, Unavailable
+from .endpoints import Endpoint
+from .messages import Request
+
+_UPLOAD_CHUNK = 64 * 1024
+"""httpx applies its write timeout to each chunk, so small chunks make it measure inactivity."""
+
+_TCP_OPTIONS = {
+    "TCP_NODELAY": 1,
+    # Detect a vanished peer within 30 s, even during a long poll.
+    "TCP_KEEPIDLE": 15,
+    "TCP_KEEPINTVL": 5,
+    "TCP_KEEPCNT": 3,
+    # Keep the send buffer short. Otherwise the end of a slow upload would look like an unresponsive service.
+    "TCP_NOTSENT_LOWAT": 128 * 1024,
+}
+
+
+class _BaseConnection:
+    def __init__(self, endpoint: Endpoint, headers: Mapping[str, str]) -> None:
+        self.endpoint = endpoint
+        self.is_aborted = False
+        self._headers = headers
+        self._socket: Any = None
+        self._was_sent = False
+
+    @contextlib.contextmanager
+    def translating_errors(self) -> Iterator[None]:
+        """Raises network errors as ``Unavailable`` if nothing was sent, and as ``OutcomeUnknown`` otherwise."""
+        self._was_sent = False
+        try:
+            yield
+        except httpx.LocalProtocolError as error:
+            raise ValueError(f"The request is not valid HTTP: {error}") from None
+        except (httpx.RequestError, OSError) as error:
+            reason = f"{type(error).__name__}: {error}".removesuffix(": ")
+            error_type: type[ServiceError] = OutcomeUnknown if self._was_sent else Unavailable
+            detail = f"No response from {self.endpoint.url}: {reason}."
+            raise error_type({"code": "unreachable", "detail": detail}) from error
+
+    def _build(self, request: Request, timeout: float, content: Any, trace: object) -> httpx.Request:
+        headers = {**self._headers, **request.headers}
+        if request.body:
+            headers["Content-Length"] = str(len(request.body))
+        timeouts = {"connect": timeout, "write": timeout, "read": request.wait + timeout}
+        return httpx.Request(
+            request.method,
+            self.endpoint.url + request.path,
+            headers=headers,
+            content=content if request.body else None,
+            extensions={"timeout": timeouts, "trace": trace},
+        )
+
+    def _on_trace(self, event: str, info: Mapping[str, Any]) -> None:
+        """Follows the progress of a request through httpx's ``trace`` extension."""
+        if event.endswith("connect_tcp.complete"):
+            self._socket = info["return_value"].get_extra_info("socket")
+            self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+            for name, value in _TCP_OPTIONS.items():
+                with contextlib.suppress(AttributeError, OSError):  # Not every platform has every option.
+                    self._socket.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
+        elif event.endswith("start_tls.complete"):
+            self._socket = info["return_value"].get_extra_info("socket")
+        elif event.endswith("send_request_headers.started"):
+            if self.is_aborted:
+                raise httpx.ConnectError("the request was aborted")
+            self._was_sent = info["request"].method != b"CONNECT"
+
+
+class Connection(_BaseConnection):
+    def __init__(self, endpoint: Endpoint, headers: Mapping[str, str]) -> None:
+        super().__init__(endpoint, headers)
+        self._transport = httpx.HTTPTransport(**endpoint.transport_options)
+
+    def open(self, request: Request, timeout: float) -> httpx.Response:
+        """Sends the request and returns once the response headers have arrived."""
+        return self._transport.handle_request(self._build(request, timeout, _chunks(request), self._on_trace))
+
+    def abort(self) -> None:
+        """Makes the request in flight fail. Any thread may call this."""
+        self.is_aborted = True
+        if self._socket is not None:
+            with contextlib.suppress(OSError):
+                # SSLSocket.shutdown would discard the TLS state that the blocked thread is using.
+                socket.socket.shutdown(self._socket, socket.SHUT_RDWR)
+
+    def close(self) -> None:
+        self._transport.close()
+
+
+class AsyncConnection(_BaseConnection):
+    def __init__(self, endpoint: Endpoint, headers: Mapping[str, str]) -> None:
+        super().__init__(endpoint, headers)
+        self.loop = asyncio.get_running_loop()
+        self._transport = httpx.AsyncHTTPTransport(**endpoint.transport_options)
+
+    async def open(self, request: Request, timeout: float) -> httpx.Response:
+        """Sends the request and returns once the response headers have arrived."""
+
+        async def content() -> AsyncIterator[bytes]:
+            for chunk in _chunks(request):
+                yield chunk
+
+        async def trace(event: str, info: Mapping[str, Any]) -> None:
+            self._on_trace(event, info)
+
+        return await self._transport.handle_async_request(self._build(request, timeout, content(), trace))
+
+    async def close(self) -> None:
+        await self._transport.aclose()
+
+
+def _chunks(request: Request) -> Iterator[bytes]:
+    body = request.body or b""
+    for start in range(0, len(body), _UPLOAD_CHUNK):
+        yield body[start : start + _UPLOAD_CHUNK]

@@ -1,0 +1,76 @@
+"""The service's base URLs, with their proxy and TLS settings."""
+
+from __future__ import annotations
+
+import ipaddress
+import re
+import ssl
+import urllib.request
+from collections.abc import Sequence
+from typing import Any
+from urllib.parse import urlsplit
+
+import httpx
+
+from ..errors import ServiceError
+
+
+class Endpoint:
+    """One instance of the service, or a load balancer."""
+
+    def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
+        if not isinstance(url, str):
+            raise TypeError(f"The service URL must be a string, but is {url!r}.")
+        parts = urlsplit(url)
+        if "@" in parts.netloc or parts.query or parts.fragment:
+            raise ValueError("The service URL must not have credentials, a query or a fragment. Pass key= instead.")
+        if parts.scheme not in ("http", "https") or not parts.hostname or parts.port == 0:
+            raise ValueError(f"The service URL must look like http://host:8080 or https://host, but is {url!r}.")
+        self.url = url.rstrip("/")
+        if tls is None:
+            # Loading the system's certificates is slow, and plain HTTP does not need them.
+            tls = ssl.create_default_context() if parts.scheme == "https" else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        proxy = proxy_for(url)
+        self.transport_options: dict[str, Any] = {"verify": tls, "proxy": httpx.Proxy(proxy) if proxy else None}
+
+
+class Endpoints:
+    """Sends requests to one endpoint until that fails, then to the next."""
+
+    def __init__(self, urls: Sequence[str], key: str | None, tls: ssl.SSLContext | None) -> None:
+        if not urls:
+            raise ValueError("The list of service URLs is empty.")
+        self.all = [Endpoint(url, tls) for url in urls]
+        self.headers = {"User-Agent": "lockservice-python"}
+        if key:
+            # Checked here, because the error that httpx raises for an invalid header would quote the key.
+            if not re.fullmatch("[!-~]+", key):
+                raise ValueError("The API key must consist of printable ASCII characters, without spaces or newlines.")
+            self.headers["Authorization"] = f"Bearer {key}"
+        self._current = 0
+
+    def current(self, skip: int = 0) -> Endpoint:
+        return self.all[(self._current + skip) % len(self.all)]
+
+    def report(self, endpoint: Endpoint, error: ServiceError) -> None:
+        """Fails over if the error concerns the instance, unless a concurrent request has already done so."""
+        if error.status in (0, 502, 503, 504) and self.current() is endpoint:
+            self._current = (self.all.index(endpoint) + 1) % len(self.all)
+
+
+def proxy_for(url: str) -> str | None:
+    """Applies HTTP_PROXY, HTTPS_PROXY and NO_PROXY, in either case. Loopback addresses never use a proxy."""
+    parts = urlsplit(url)
+    if _is_loopback(parts.hostname or "") or urllib.request.proxy_bypass(parts.netloc):
+        return None
+    proxy = urllib.request.getproxies().get(parts.scheme)
+    return f"http://{proxy}" if proxy and "://" not in proxy else proxy
+
+
+def _is_loopback(host: str) -> bool:
+    try:
+        address = ipaddress.ip_address(host)
+    except ValueError:
+        return f".{host.rstrip('.')}".endswith(".localhost")
+    address = getattr(address, "ipv4_mapped", None) or address
+    return address.is_loopback or address.is_unspecified

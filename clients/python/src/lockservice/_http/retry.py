@@ -1,0 +1,111 @@
+"""The retry policy. It performs no I/O, so both transports share it."""
+
+from __future__ import annotations
+
+import logging
+import math
+import random
+
+from .._clock import now
+from ..errors import OutcomeUnknown, ServiceError, Unavailable
+from .messages import Request
+
+_log = logging.getLogger("lockservice")
+
+ATTEMPT_TIMEOUT = 5.0
+"""Seconds of inactivity after which an attempt fails. A healthy instance responds within 3 s."""
+
+_MIN_ATTEMPT_TIMEOUT = 1.0
+"""Even the last attempt gets this long. Cutting it shorter would only make its outcome unknown."""
+
+_RETRY_MARGIN = 5.0
+"""How long after the deadline the last attempt may be sent, and how long it may then take to arrive."""
+
+_MIN_RETENTION, _MAX_RETENTION = 30, 600
+"""Every server accepts an ``Idempotency-Retention`` in this range. Its default is at least the upper end."""
+
+_FIRST_BACKOFF, _MAX_BACKOFF = 0.05, 1.0
+_LOG_INTERVAL = 10.0
+
+
+class Retry:
+    """Tracks the attempts of one request.
+
+    Retries end after ``timeout`` seconds, not counting the time for which the service held the request. They never end
+    before the request's wait is over.
+    """
+
+    def __init__(self, request: Request, timeout: float, instances: int) -> None:
+        retention = max(_MIN_RETENTION, request.wait + timeout + 2 * _RETRY_MARGIN)
+        if "Idempotency-Key" in request.headers and retention <= _MAX_RETENTION:
+            request = request.with_headers({"Idempotency-Retention": str(math.ceil(retention))})
+        self._request = request
+        self._instances = instances
+        self._attempts = 0
+        self._sent_at = now()
+        self._wait_ends_at = self._sent_at + request.wait
+        self._timeout_at = self._sent_at + timeout
+        self._backoff = _FIRST_BACKOFF
+        self._next_log_at = 0.0
+        self._failure: ServiceError | None = None
+        self._in_flight = False
+
+    @property
+    def had_unknown_outcome(self) -> bool:
+        return isinstance(self._failure, OutcomeUnknown)
+
+    @property
+    def may_have_been_applied(self) -> bool:
+        return self._in_flight or self.had_unknown_outcome
+
+    @property
+    def _deadline(self) -> float:
+        deadline = max(self._timeout_at, self._wait_ends_at)
+        return min(deadline, self._request.cutoff()) if self._request.cutoff else deadline
+
+    def begin_attempt(self) -> tuple[Request, float]:
+        """Returns the request to send and its inactivity timeout."""
+        self._sent_at = now()
+        if self._failure and self._sent_at > self._deadline + _RETRY_MARGIN:
+            # The process was suspended. The idempotency record may be gone, so a retry could be applied twice.
+            raise self._failure
+        request = self._request
+        if self._attempts and request.wait:
+            request = request.with_wait(math.ceil(max(0, self._wait_ends_at - self._sent_at)))
+        self._attempts += 1
+        self._in_flight = True
+        return request, min(ATTEMPT_TIMEOUT, max(_MIN_ATTEMPT_TIMEOUT, self._deadline - self._sent_at))
+
+    def delay_after(self, error: ServiceError) -> float:
+        """Returns the seconds until the next attempt, or raises the call's final error."""
+        self._in_flight = False
+        if not error.is_transient:
+            self._failure = None
+            raise error
+        failure = self._failure = self._classify(error)
+        self._timeout_at += max(0, min(now(), self._wait_ends_at) - self._sent_at)
+
+        # Jitter keeps clients that failed at the same moment from retrying at the same moment.
+        delay = self._backoff * random.uniform(0.5, 1)
+        self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
+        # Retry-After on a 5xx describes one instance, so it applies only after all instances have been tried.
+        if error.retry_after and (error.status < 500 or self._attempts % self._instances == 0):
+            delay = error.retry_after * random.uniform(1, 1.25)
+        if now() + delay >= self._deadline:
+            raise failure
+
+        level = logging.DEBUG
+        if self._request.wait and now() >= self._next_log_at:
+            level, self._next_log_at = logging.WARNING, now() + _LOG_INTERVAL
+        _log.log(level, "%r failed, retrying: %s", self._request, error)
+        return delay
+
+    def _classify(self, error: ServiceError) -> ServiceError:
+        """Once any attempt of a write may have been applied, later failures leave its outcome unknown."""
+        if self._request.method == "GET":
+            return Unavailable(error.problem) if isinstance(error, OutcomeUnknown) else error
+        if isinstance(error, OutcomeUnknown):
+            return error
+        if self.had_unknown_outcome or error.code == "idempotency-in-progress":
+            return OutcomeUnknown(error.problem)
+        return error

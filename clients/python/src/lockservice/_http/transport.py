@@ -1,0 +1,303 @@
+"""Sends requests with retries and failover: ``Transport`` on the calling thread, ``AsyncTransport`` with asyncio."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+from collections import deque
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Coroutine, Generator, Iterator
+from dataclasses import replace
+from typing import Any, TypeVar
+
+import httpx
+
+from .._cancellation import CancelToken, current_token
+from .._clock import now
+from ..errors import ServiceError
+from ..models import Event
+from .connection import AsyncConnection, Connection
+from .endpoints import Endpoint, Endpoints
+from .messages import EventParser, Request, Response
+from .retry import ATTEMPT_TIMEOUT, Retry
+
+_log = logging.getLogger("lockservice")
+
+T = TypeVar("T")
+
+OnAbandoned = Callable[[Request], object]
+"""Called when a request ends without a result although it may have been applied, so that the caller can undo it."""
+
+_MAX_IDLE_CONNECTIONS = 32
+_STREAM_SILENCE = 40.0
+"""The seconds for which an event stream may be silent. The service sends a heartbeat every 15 s."""
+_RECONNECT_DELAY = 1.0
+
+
+class _BaseTransport:
+    def __init__(self, endpoints: Endpoints, retry_timeout: float) -> None:
+        self.retry_timeout = retry_timeout
+        self._endpoints = endpoints
+        self._closed = CancelToken()
+
+    @contextlib.contextmanager
+    def _retrying(self, request: Request, timeout: float | None, on_abandoned: OnAbandoned | None) -> Iterator[Retry]:
+        self._check_open()
+        retry = Retry(request, self.retry_timeout if timeout is None else timeout, len(self._endpoints.all))
+        try:
+            yield retry
+        except BaseException:
+            if on_abandoned and retry.may_have_been_applied:
+                on_abandoned(request)
+            raise
+
+    @contextlib.contextmanager
+    def _attempt(self, skip: int = 0) -> Iterator[Endpoint]:
+        self._check_open()
+        endpoint = self._endpoints.current(skip)
+        try:
+            yield endpoint
+        except ServiceError as error:
+            self._check_open()
+            self._endpoints.report(endpoint, error)
+            raise
+
+    def _check_open(self) -> None:
+        if self._closed.is_cancelled:
+            raise RuntimeError("The client is closed.")
+
+
+class Transport(_BaseTransport):
+    """Thread-safe. The current ``CancelToken`` interrupts its calls."""
+
+    def __init__(self, endpoints: Endpoints, retry_timeout: float) -> None:
+        super().__init__(endpoints, retry_timeout)
+        self._idle: dict[Endpoint, deque[Connection]] = {endpoint: deque() for endpoint in endpoints.all}
+
+    def send(
+        self, request: Request, *, timeout: float | None = None, on_abandoned: OnAbandoned | None = None
+    ) -> Response:
+        """Sends a request and retries transient errors. ``timeout`` overrides the retry timeout."""
+        with self._retrying(request, timeout, on_abandoned) as retry:
+            while True:
+                try:
+                    response = self.send_once(*retry.begin_attempt())
+                    return replace(response, is_replay=retry.had_unknown_outcome)
+                except ServiceError as error:
+                    delay = retry.delay_after(error)
+                current_token().sleep(delay)
+
+    def send_once(self, request: Request, timeout: float = ATTEMPT_TIMEOUT, *, skip: int = 0) -> Response:
+        """Makes one attempt. ``skip`` passes over that many endpoints, because they are not responding."""
+        sent_at = now()
+        with self._attempt(skip) as endpoint, self._connection(endpoint) as connection:
+            response = connection.open(request, timeout)
+            response.read()
+            result = _result(response, sent_at)
+        return result
+
+    def events(self, path: str, level: int = logging.WARNING) -> Generator[Event, None, None]:
+        """Follows an event stream, and reconnects without limit. Interruptions are logged at ``level``."""
+        parser = EventParser()
+        while True:
+            request, delay = replace(parser.next_request(path), wait=_STREAM_SILENCE), _RECONNECT_DELAY
+            try:
+                with self._attempt() as endpoint, self._connection(endpoint) as connection:
+                    response = connection.open(request, ATTEMPT_TIMEOUT)
+                    if response.status_code >= 300:
+                        response.read()
+                        _result(response, now())
+                    for chunk in response.iter_bytes():
+                        yield from parser.feed(chunk)
+            except ServiceError as error:
+                delay = _reconnect_delay(request, error, level)
+            current_token().sleep(delay)
+
+    def close(self) -> None:
+        """Aborts the requests in flight and closes all connections."""
+        self._closed.cancel()
+        self.close_idle_connections()
+
+    def close_idle_connections(self) -> None:
+        for idle in self._idle.values():
+            with contextlib.suppress(IndexError):
+                while True:
+                    idle.pop().close()
+
+    @contextlib.contextmanager
+    def _connection(self, endpoint: Endpoint) -> Iterator[Connection]:
+        idle, token = self._idle[endpoint], current_token()
+        try:
+            connection = idle.pop()
+        except IndexError:
+            connection = Connection(endpoint, self._endpoints.headers)
+        is_reusable = False
+        try:
+            with token.on_cancel(connection.abort), self._closed.on_cancel(connection.abort):  # noqa: SIM117
+                with connection.translating_errors():
+                    yield connection
+            is_reusable = True
+        except ServiceError as error:
+            token.raise_if_cancelled()
+            is_reusable = 400 <= error.status < 500
+            raise
+        finally:
+            is_cancelled = token.is_cancelled or self._closed.is_cancelled
+            if is_reusable and not is_cancelled and len(idle) < _MAX_IDLE_CONNECTIONS:
+                idle.append(connection)
+            else:
+                connection.close()
+
+
+class AsyncTransport(_BaseTransport):
+    """Runs on the caller's event loop.
+
+    Every exchange runs in a task of its own. That task is cancelled only once, so it can always close its connection,
+    even if the caller is cancelled repeatedly. It also keeps the cancel scopes that httpx uses for its timeouts from
+    changing the cancellation state of the caller's task.
+    """
+
+    def __init__(self, endpoints: Endpoints, retry_timeout: float) -> None:
+        super().__init__(endpoints, retry_timeout)
+        self._idle: dict[Endpoint, deque[AsyncConnection]] = {endpoint: deque() for endpoint in endpoints.all}
+        self._tasks: set[asyncio.Task[Any]] = set()
+
+    async def send(
+        self, request: Request, *, timeout: float | None = None, on_abandoned: OnAbandoned | None = None
+    ) -> Response:
+        """Sends a request and retries transient errors. ``timeout`` overrides the retry timeout."""
+        with self._retrying(request, timeout, on_abandoned) as retry:
+            while True:
+                try:
+                    response = await self._send_once(*retry.begin_attempt())
+                    return replace(response, is_replay=retry.had_unknown_outcome)
+                except ServiceError as error:
+                    delay = retry.delay_after(error)
+                await asyncio.sleep(delay)
+
+    async def events(self, path: str) -> AsyncGenerator[Event, None]:
+        """Follows an event stream, and reconnects without limit."""
+        parser = EventParser()
+        while True:
+            request, delay = replace(parser.next_request(path), wait=_STREAM_SILENCE), _RECONNECT_DELAY
+            try:
+                async with contextlib.aclosing(self._stream(request)) as chunks:
+                    async for chunk in chunks:
+                        for event in parser.feed(chunk):
+                            yield event
+            except ServiceError as error:
+                delay = _reconnect_delay(request, error, logging.WARNING)
+            await asyncio.sleep(delay)
+
+    async def close(self) -> None:
+        """Aborts the requests in flight and closes all connections."""
+        self._closed.cancel()
+        loop = asyncio.get_running_loop()
+        if tasks := [task for task in self._tasks.copy() if task.get_loop() is loop]:
+            await asyncio.wait(tasks)
+        for endpoint in self._idle:
+            while connection := self._take_idle(endpoint):
+                await connection.close()
+
+    async def _send_once(self, request: Request, timeout: float) -> Response:
+        async def exchange(connection: AsyncConnection) -> httpx.Response:
+            async with self._recycling(connection):
+                response = await connection.open(request, timeout)
+                await response.aread()
+                return response
+
+        sent_at = now()
+        with self._attempt() as endpoint:
+            connection = self._take_idle(endpoint) or AsyncConnection(endpoint, self._endpoints.headers)
+            with self._running(connection, exchange(connection)) as task:
+                await asyncio.wait([task])
+                return _result(_task_result(task), sent_at)
+
+    async def _stream(self, request: Request) -> AsyncGenerator[bytes, None]:
+        chunks: asyncio.Queue[bytes | None] = asyncio.Queue()
+
+        async def receive(connection: AsyncConnection) -> None:
+            async with self._recycling(connection):
+                response = await connection.open(request, ATTEMPT_TIMEOUT)
+                if response.status_code >= 300:
+                    await response.aread()
+                    _result(response, now())
+                async for chunk in response.aiter_bytes():
+                    chunks.put_nowait(chunk)
+                    await chunks.join()
+
+        with self._attempt() as endpoint:
+            connection = AsyncConnection(endpoint, self._endpoints.headers)
+            with self._running(connection, receive(connection)) as task:
+                task.add_done_callback(lambda _: chunks.put_nowait(None))
+                while (chunk := await chunks.get()) is not None:
+                    yield chunk
+                    chunks.task_done()
+                _task_result(task)
+
+    def _take_idle(self, endpoint: Endpoint) -> AsyncConnection | None:
+        """Connections of another event loop, such as that of an earlier ``asyncio.run``, are unusable and dropped."""
+        with contextlib.suppress(IndexError):
+            while True:
+                connection = self._idle[endpoint].pop()
+                if connection.loop is asyncio.get_running_loop():
+                    return connection
+        return None
+
+    @contextlib.contextmanager
+    def _running(self, connection: AsyncConnection, exchange: Coroutine[Any, Any, T]) -> Iterator[asyncio.Task[T]]:
+        """Starts the exchange as a task, and aborts it when the block ends or the transport is closed."""
+        task = connection.loop.create_task(exchange)
+        self._tasks.add(task)
+        task.add_done_callback(self._forget)
+
+        def abort() -> None:
+            if not task.done() and not connection.is_aborted:
+                connection.is_aborted = True
+                with contextlib.suppress(RuntimeError):  # The event loop is closed.
+                    connection.loop.call_soon_threadsafe(task.cancel)
+
+        try:
+            with self._closed.on_cancel(abort), connection.translating_errors():
+                yield task
+        finally:
+            abort()
+
+    def _forget(self, task: asyncio.Task[Any]) -> None:
+        self._tasks.discard(task)
+        if not task.cancelled():
+            task.exception()  # The caller raises it, unless the caller has been cancelled and no longer needs it.
+
+    @contextlib.asynccontextmanager
+    async def _recycling(self, connection: AsyncConnection) -> AsyncIterator[None]:
+        idle, is_reusable = self._idle[connection.endpoint], False
+        try:
+            yield
+            is_reusable = not connection.is_aborted and len(idle) < _MAX_IDLE_CONNECTIONS
+        finally:
+            if is_reusable:
+                idle.append(connection)
+            else:
+                await connection.close()
+
+
+def _task_result(task: asyncio.Task[T]) -> T:
+    if task.cancelled():
+        # The caller itself was not cancelled, so for the caller this is a failed attempt like any other.
+        raise httpx.ReadError("the request was aborted")
+    return task.result()
+
+
+def _result(response: httpx.Response, sent_at: float) -> Response:
+    """Converts a response that has been read completely, or raises the error that it describes."""
+    result = Response(response.status_code, response.headers, response.content, sent_at)
+    if error := result.error():
+        raise error
+    return result
+
+
+def _reconnect_delay(request: Request, error: ServiceError, level: int) -> float:
+    if not error.is_transient:
+        raise error
+    _log.log(level, "The event stream %r was interrupted, reconnecting: %s", request, error)
+    return error.retry_after or _RECONNECT_DELAY

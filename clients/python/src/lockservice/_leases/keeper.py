@@ -1,0 +1,198 @@
+"""The background work of a client in one process: renewals, releases, and undoing abandoned requests."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import contextlib
+import logging
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+
+from .._cancellation import current_token
+from .._http.endpoints import Endpoints
+from .._http.messages import Request, json_request, keyed_request
+from .._http.transport import Transport
+from ..errors import LeaseLost, ServiceError
+from .renewer import Renewer
+from .state import LeaseState
+
+_log = logging.getLogger("lockservice")
+
+_MAX_LEASES_PER_REQUEST = 1000
+MAX_MESSAGES_PER_REQUEST = 100
+_MAX_CLEANUP_THREADS = 32
+_UNDO_TIMEOUT = 10.0
+"""Undoing a request only saves waiting for a lease to expire, so it may not delay the program's exit for long."""
+_WATCH_RETRY_DELAY = 300.0
+
+
+class LeaseKeeper:
+    """Keeps a process's leases alive and ends them.
+
+    Cleanup runs on a thread pool, so neither task cancellation nor ``KeyboardInterrupt`` can cut it short. The
+    interpreter waits for the pool before it exits.
+    """
+
+    def __init__(self, endpoints: Endpoints, retry_timeout: float) -> None:
+        self._transport = Transport(endpoints, retry_timeout)
+        self._renewer = Renewer(self._renew, _MAX_LEASES_PER_REQUEST, self._watch_revocations)
+        self._executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-cleanup")
+        self._pending: set[Future[None]] = set()
+        self._undo_timeout = min(retry_timeout, _UNDO_TIMEOUT)
+        self._is_closing = False
+
+    def keep(self, lease: LeaseState) -> None:
+        self._renewer.add(lease)
+        if self._is_closing:
+            self.release(lease)
+            raise RuntimeError("The client is closed.")
+
+    def find(self, lease_ids: Sequence[object]) -> list[LeaseState]:
+        return [lease for lease in self._renewer.leases if lease.lease_id in lease_ids] if lease_ids else []
+
+    def release(self, lease: LeaseState) -> Future[None] | None:
+        """Stops renewing the lease at once, and releases it in the background."""
+        if not lease.mark_released():
+            return None
+        self._renewer.remove(lease)
+        return self._in_background(lambda: self._release([lease]))
+
+    def forget(self, lease: LeaseState) -> None:
+        """Stops renewing a lease that the holder has ended with another request."""
+        lease.mark_released()
+        self._renewer.remove(lease)
+
+    @contextlib.contextmanager
+    def ending(self, leases: Sequence[LeaseState]) -> Iterator[None]:
+        """Surrounds a request that may end the leases. A renewal that races with it must not report them as lost."""
+        for lease in leases:
+            lease.is_ending = True
+        try:
+            yield
+        finally:
+            for lease in leases:
+                lease.is_ending = False
+
+    def release_unused(self, lease: LeaseState, reopen_path: str | None) -> Future[None] | None:
+        """Releases a lease that the application never received, in the background."""
+        return self._in_background(lambda: self._release_unused(lease, reopen_path))
+
+    def undo_acquire(self, reopen_path: str | None, request: Request) -> None:
+        """Releases the lease that an abandoned request may have been granted.
+
+        A retry with the same idempotency key and no wait returns the grant, if there is one. If there is none, the
+        service lists the waiter for another 10 s, but skips it when it grants the resource.
+        """
+
+        def undo() -> None:
+            response = self._transport.send(request.with_wait(0), timeout=self._undo_timeout)
+            if "leaseId" in (grant := response.json()):
+                self._release_unused(LeaseState.from_grant(grant, response.sent_at), reopen_path)
+
+        self._in_background(undo)
+
+    def undo_dequeue(self, queue_path: str, request: Request) -> None:
+        """Returns the messages that an abandoned dequeue may have received."""
+
+        def undo() -> None:
+            messages = self._transport.send(request.with_wait(0), timeout=self._undo_timeout).json()["messages"]
+            self._return_messages(queue_path, [message["leaseId"] for message in messages])
+
+        self._in_background(undo)
+
+    def return_messages(self, queue_path: str, lease_ids: Sequence[str]) -> None:
+        """Makes messages available again immediately. No handler has failed on them, so no backoff applies."""
+        self._in_background(lambda: self._return_messages(queue_path, lease_ids))
+
+    def message_renewer(self, queue_path: str, lease_ms: int) -> Renewer:
+        def extend(lease_ids: Sequence[str], skip: int) -> Mapping[str, float]:
+            request = json_request("POST", f"{queue_path}/extend", {"leaseIds": lease_ids, "leaseMs": lease_ms})
+            try:
+                lost = self._transport.send_once(request, skip=skip).json()["lost"]
+            except LeaseLost:
+                return {}
+            return {lease_id: lease_ms / 1000 for lease_id in lease_ids if lease_id not in lost}
+
+        return Renewer(extend, MAX_MESSAGES_PER_REQUEST)
+
+    def close(self) -> Future[None] | None:
+        """Releases all leases, waits for pending cleanup, and closes the connections."""
+        if self._is_closing:
+            return None
+        self._is_closing = True
+        leases = [lease for lease in self._renewer.leases if lease.mark_released()]
+        for lease in leases:
+            lease.lost.set()  # Another thread or task may still be working under the lease.
+        pending = self._pending.copy()
+
+        def close() -> None:
+            for start in range(0, len(leases), _MAX_LEASES_PER_REQUEST):
+                self._release(leases[start : start + _MAX_LEASES_PER_REQUEST])
+            concurrent.futures.wait(pending)
+            # The transport stays usable, because a call that the closing aborted may still have to be undone.
+            self._transport.close_idle_connections()
+            self._executor.shutdown(wait=False)
+
+        return self._in_background(close)
+
+    def _in_background(self, cleanup: Callable[[], None]) -> Future[None] | None:
+        def run() -> None:
+            try:
+                cleanup()
+            except Exception as error:
+                # A rejection such as lock-held means that there was nothing to undo.
+                if not isinstance(error, ServiceError) or error.is_transient:
+                    _log.warning("Cleanup failed, so a lease may remain until it expires: %r", error)
+
+        try:
+            future = self._executor.submit(run)
+        except RuntimeError:  # The interpreter is exiting, or the client is closed.
+            run()
+            return None
+        self._pending.add(future)
+        future.add_done_callback(self._pending.discard)
+        return future
+
+    def _release_unused(self, lease: LeaseState, reopen_path: str | None) -> None:
+        """``reopen_path`` is given for a lock with a minimum hold time, which a plain release would leave in force."""
+        if reopen_path is None:
+            self._release([lease])
+        else:
+            request = keyed_request("POST", reopen_path, {"leaseId": lease.lease_id, "reopen": True})
+            self._transport.send(request, timeout=self._undo_timeout)
+
+    def _release(self, leases: Sequence[LeaseState]) -> None:
+        remaining = max(lease.remaining for lease in leases)
+        if remaining <= 0:
+            return
+        request = json_request("POST", "/v1/leases/release", {"leaseIds": [lease.lease_id for lease in leases]})
+        try:
+            response = self._transport.send(request, timeout=min(remaining, self._transport.retry_timeout))
+            # After a retry, "lost" may only mean that the first attempt succeeded.
+            revoked = [] if response.is_replay else response.json()["lost"]
+        except ServiceError as error:
+            _log.warning("Releasing %d leases failed, so they will expire instead: %s", len(leases), error)
+            return
+        for lease in leases:
+            if lease.lease_id in revoked:
+                lease.lost.set()
+
+    def _return_messages(self, queue_path: str, lease_ids: Sequence[str]) -> None:
+        if lease_ids:
+            request = keyed_request("POST", f"{queue_path}/nack", {"leaseIds": lease_ids, "delayMs": 0})
+            self._transport.send(request, timeout=self._undo_timeout)
+
+    def _renew(self, lease_ids: Sequence[str], skip: int) -> Mapping[str, float]:
+        request = json_request("POST", "/v1/leases/renew", {"leaseIds": lease_ids})
+        renewed = self._transport.send_once(request, skip=skip).json()["renewed"]
+        return {lease["leaseId"]: lease["ttlMs"] / 1000 for lease in renewed}
+
+    def _watch_revocations(self) -> None:
+        """Detects a force-release before the next scheduled renewal. The event is only a hint: a renewal decides."""
+        while True:
+            try:
+                for event in self._transport.events("/v1/leases/revoked", logging.DEBUG):
+                    self._renewer.renew_now(event.data.get("fencingToken"))
+            except Exception as error:
+                _log.warning("Cannot watch for revoked leases, so only renewals will detect them: %r", error)
+                current_token().sleep(_WATCH_RETRY_DELAY)

@@ -1,0 +1,130 @@
+"""Renews leases in the background."""
+
+from __future__ import annotations
+
+import logging
+import threading
+from collections.abc import Callable, Mapping, Sequence
+
+from .._cancellation import CancelToken
+from .._clock import now
+from ..errors import ServiceError
+from .state import MAX_SLEEP, LeaseState
+
+_log = logging.getLogger("lockservice")
+
+Renew = Callable[[Sequence[str], int], Mapping[str, float]]
+"""Makes one attempt to renew lease ids, passing over some endpoints. Returns the seconds that each live lease lasts."""
+
+
+class Renewer:
+    """Renews leases in batches and reports their loss.
+
+    A scheduler thread runs while there are leases. It starts a thread for every renewal request and repeats the request
+    every twelfth of the TTL until one succeeds, so an instance that hangs cannot delay the attempt at the next one.
+    ``AsyncClient`` uses these threads too: a blocked event loop must not cost the program its locks.
+    """
+
+    def __init__(self, renew: Renew, max_batch: int, watch: Callable[[], None] | None = None) -> None:
+        """``watch`` runs on its own thread while there are leases, under a token that is cancelled afterwards."""
+        self._renew = renew
+        self._max_batch = max_batch
+        self._watch = watch
+        self._changed = threading.Condition()
+        self._leases: set[LeaseState] = set()
+        self._is_running = False
+        self._wakes_at = 0.0
+        self._rounds_in_flight: dict[int, int] = {}
+        """The number of unanswered requests of each round of renewals."""
+
+    @property
+    def leases(self) -> list[LeaseState]:
+        with self._changed:
+            return list(self._leases)
+
+    def add(self, lease: LeaseState) -> None:
+        with self._changed:
+            if not self._is_running:
+                threading.Thread(target=self._run, name="lockservice-renewer", daemon=True).start()
+                self._is_running = True
+            self._leases.add(lease)
+            if lease.renew_at < self._wakes_at:
+                self._changed.notify()
+
+    def remove(self, lease: LeaseState) -> None:
+        with self._changed:
+            self._leases.discard(lease)
+
+    def renew_now(self, fencing_token: int | None) -> None:
+        """Renews the leases with this token, or all leases, to find out whether they were revoked."""
+        with self._changed:
+            for lease in self._leases:
+                if fencing_token in (None, lease.fencing_token):
+                    lease.renew_at = 0
+            self._changed.notify()
+
+    def _run(self) -> None:
+        idle = CancelToken()
+        # Short-lived leases should not pay for the watch, so it starts only after a second.
+        watch, watch_at = self._watch, now() + MAX_SLEEP
+        with self._changed:
+            try:
+                while self._drop_lost():
+                    if watch and now() >= watch_at:
+                        threading.Thread(target=idle.applied()(watch), name="lockservice-watch", daemon=True).start()
+                        watch = None
+                    self._renew_due()
+                    delay = min(min(lease.renew_at - now(), lease.time_until_lost()) for lease in self._leases)
+                    delay = min(max(delay, 0.001), MAX_SLEEP)
+                    self._wakes_at = now() + delay
+                    self._changed.wait(delay)
+            except Exception:
+                _log.exception("Lease renewal failed unexpectedly. %d leases count as lost.", len(self._leases))
+                for lease in self._leases:
+                    lease.lost.set()
+                self._leases.clear()
+            finally:
+                self._is_running = False
+                idle.cancel()
+
+    def _drop_lost(self) -> bool:
+        """Returns whether any leases remain."""
+        for lease in [lease for lease in self._leases if not lease.is_held]:
+            self._leases.discard(lease)
+            if not lease.is_released:
+                _log.warning("The lease on %r was lost: it was revoked or could not be renewed in time.", lease.name)
+        return bool(self._leases)
+
+    def _renew_due(self) -> None:
+        if all(lease.renew_at > now() for lease in self._leases):
+            return
+        # Leases that are due soon join the batch, so that they stay together from now on.
+        due = [lease for lease in self._leases if lease.renew_at - now() <= lease.ttl / 6]
+        for lease in due:
+            lease.renew_at = now() + lease.ttl / 12
+        skip, round_number = len(self._rounds_in_flight), max(self._rounds_in_flight, default=0) + 1
+        starts = range(0, len(due), self._max_batch)
+        self._rounds_in_flight[round_number] = len(starts)
+        for start in starts:
+            arguments = (due[start : start + self._max_batch], skip, round_number)
+            threading.Thread(target=self._send, args=arguments, name="lockservice-renewal", daemon=True).start()
+
+    def _send(self, batch: list[LeaseState], skip: int, round_number: int) -> None:
+        sent_at = now()
+        try:
+            renewed = self._renew([lease.lease_id for lease in batch], skip)
+            for lease in batch:
+                if lease.lease_id in renewed:
+                    lease.extend(sent_at, renewed[lease.lease_id])
+                elif not lease.is_ending and not lease.is_released:
+                    lease.lost.set()
+        except Exception as error:
+            if any(lease.is_held for lease in batch):
+                unexpected = not isinstance(error, ServiceError)
+                _log.warning("Renewing %d leases failed, retrying: %s", len(batch), error, exc_info=unexpected)
+        finally:
+            with self._changed:
+                self._rounds_in_flight[round_number] -= 1
+                if not self._rounds_in_flight[round_number]:
+                    del self._rounds_in_flight[round_number]
+                self._changed.notify()

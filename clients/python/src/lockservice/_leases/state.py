@@ -1,0 +1,123 @@
+"""A holder's view of one lease."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import os
+import threading
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from .._clock import now
+from ..errors import LeaseLost
+
+MAX_SLEEP = 1.0
+"""Timers stop while the machine is suspended, so a thread that waits for a deadline rereads the clock this often."""
+
+
+class DeadlineEvent(threading.Event):
+    """An event that also counts as set once a deadline has passed.
+
+    It reads the clock itself, so a process that was paused sees the deadline at once, before any other thread has run.
+    """
+
+    def __init__(self, time_left: Callable[[], float]) -> None:
+        super().__init__()
+        self._time_left = time_left
+        self._listeners: set[Callable[[], object]] = set()
+
+    def is_set(self) -> bool:
+        if not super().is_set() and self._time_left() <= 0:
+            self.set()
+        return super().is_set()
+
+    def set(self) -> None:
+        super().set()
+        for listener in self._listeners.copy():
+            listener()
+
+    def wait(self, timeout: float | None = None) -> bool:
+        end = math.inf if timeout is None else now() + timeout
+        while not self.is_set():
+            if now() >= end:
+                return False
+            super().wait(max(0, min(self._time_left(), end - now(), MAX_SLEEP)))
+        return True
+
+    @contextlib.contextmanager
+    def listening(self, listener: Callable[[], object]) -> Iterator[None]:
+        """Calls ``listener`` if the event is set before or during the block: on any thread, possibly more than once."""
+        self._listeners.add(listener)
+        try:
+            if self.is_set():
+                listener()
+            yield
+        finally:
+            self._listeners.discard(listener)
+
+
+class LeaseState:
+    """Tracks until when no other client can be granted the resource.
+
+    The lease is counted from the moment the request that granted or renewed it was *sent*, so network delays can only
+    make the estimate too short. It counts as lost when a fifth of its TTL remains, which leaves time to stop working.
+    A lease belongs to the process that acquired it: in a forked child it is neither held nor ever released.
+    """
+
+    def __init__(self, lease_id: str, fencing_token: int, ttl: float, expires_at: float, name: str = "") -> None:
+        self.name = name
+        """Identifies the lease in log messages, which must not contain the lease id."""
+        self.lease_id = lease_id
+        self.fencing_token = fencing_token
+        self.ttl = ttl
+        self.renew_at = expires_at - ttl * 2 / 3
+        self.is_released = False
+        self.is_ending = False
+        """True while the holder's own request to end the lease is in flight. A failed renewal is then no loss."""
+        self.lost = DeadlineEvent(self.time_until_lost)
+        self._expires_at = expires_at
+        self._pid = os.getpid()
+
+    @classmethod
+    def from_grant(cls, grant: Any, sent_at: float) -> LeaseState:
+        expires_at = sent_at + (grant["waitedMs"] + grant["ttlMs"]) / 1000
+        name = grant.get("name") or grant.get("key") or ", ".join(lock["name"] for lock in grant.get("locks", []))
+        return cls(grant["leaseId"], grant["fencingToken"], grant["ttlMs"] / 1000, expires_at, name)
+
+    @property
+    def is_inherited(self) -> bool:
+        return os.getpid() != self._pid
+
+    @property
+    def remaining(self) -> float:
+        return self._expires_at - now()
+
+    @property
+    def is_held(self) -> bool:
+        return not self.is_released and not self.lost.is_set()
+
+    def time_until_lost(self) -> float:
+        if self.is_released:
+            return math.inf
+        return 0 if self.is_inherited else self.remaining - self.ttl / 5
+
+    def check(self) -> None:
+        if self.is_inherited:
+            raise LeaseLost({"code": "lease-lost", "detail": "The lease belongs to the process that forked this one."})
+        if not self.is_held:
+            raise LeaseLost()
+
+    def extend(self, sent_at: float, duration: float) -> None:
+        """Applies a renewal. Responses can arrive out of order, so the latest expiry wins. A lost lease stays lost."""
+        if self.is_held:
+            self._expires_at = max(self._expires_at, sent_at + duration)
+            self.renew_at = sent_at + duration / 3
+
+    def mark_released(self) -> bool:
+        """Returns whether it is the caller's job to release the lease at the service."""
+        if self.is_inherited or self.is_released:
+            return False
+        self.lost.is_set()  # Record a deadline that has already passed, because a released lease has no deadline.
+        self.is_released = True
+        return True

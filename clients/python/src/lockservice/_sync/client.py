@@ -1,0 +1,362 @@
+# Generated from _async/client.py by scripts/generate_sync.py. Do not edit.
+"""The entry point of the API."""
+
+from __future__ import annotations
+
+import threading
+import math
+import os
+import ssl
+from collections.abc import Generator, Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Any, Literal, TypeVar
+
+from .. import models
+from .._clock import Duration, to_ms, to_seconds, wait_seconds
+from .._http.endpoints import Endpoints
+from .._http.messages import Request, keyed_request, with_query
+from .._json import duration_fields, fields, parse
+from ..models import Listing
+from .barriers import Barrier
+from .config import Config
+from .counters import Counter
+from .elections import Election
+from .fences import Fence
+from .groups import Group
+from .leader import LeaderFunction, run_while_leader
+from .locks import Lock, LockLease, Multilock
+from .once import Once
+from .queues import Queue
+from .rate_limits import RateLimit
+from .runtime import call, check_callback
+from .schedules import Schedule
+from .semaphores import Semaphore
+from .session import Session
+
+T = TypeVar("T")
+
+Delimiter = Literal["/"] | None
+"""``"/"`` lists one level of the names, like a directory. The listing's ``prefixes`` holds the deeper levels."""
+
+
+class Client:
+    """A client for LockService. Create one and share it within the program. It can be created before a fork.
+
+    Every duration is a number of seconds or a ``timedelta``. A ``wait`` may also be ``math.inf``, and lasts through
+    outages. Any call can raise ``Unavailable`` (it was not applied) or ``OutcomeUnknown`` (it may have been applied).
+
+    Args:
+        url: The base URL, which may have a path, or a list of instances to fail over between. The default is
+            ``LOCKSERVICE_URL``, or else ``http://127.0.0.1:8080``.
+        key: The API key. The default is ``LOCKSERVICE_KEY``, or the first line of the file ``LOCKSERVICE_KEY_FILE``.
+        owner: The name under which other clients see this holder. The default is ``hostname:pid``.
+        retry_timeout: How long a call is retried while the service is unavailable or overloaded.
+        tls: A context for a private certificate authority or for client certificates.
+    """
+
+    def __init__(
+        self,
+        url: str | Sequence[str] | None = None,
+        *,
+        key: str | None = None,
+        owner: str | None = None,
+        retry_timeout: Duration = 30,
+        tls: ssl.SSLContext | None = None,
+    ) -> None:
+        if url is None:
+            url = os.environ.get("LOCKSERVICE_URL") or "http://127.0.0.1:8080"
+        endpoints = Endpoints([url] if isinstance(url, str) else url, key or _key_from_environment(), tls)
+        self._session = Session(endpoints, owner, to_seconds("retry_timeout", retry_timeout, allow_infinite=True))
+
+    def __repr__(self) -> str:
+        urls = ", ".join(endpoint.url for endpoint in self._session.endpoints.all)
+        return f"<{type(self).__name__} {urls} owner={self._session.owner!r}>"
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Releases this process's leases and closes the connections. Pending and later calls raise ``RuntimeError``."""
+        self._session.close()
+
+    def lock(
+        self,
+        name: str,
+        *,
+        ttl: Duration = 30,
+        wait: Duration = 0,
+        mode: models.LockMode = "exclusive",
+        priority: int | None = None,
+        lock_delay: Duration | None = None,
+        max_hold: Duration | None = None,
+        min_hold: Duration | None = None,
+        metadata: Mapping[str, str] | None = None,
+    ) -> Lock:
+        """Returns a handle for a lock. Use it as a context manager or decorator, or call its ``acquire``.
+
+        Args:
+            name: The lock's name.
+            ttl: How long the lock stays held after this process dies, from 0.5 seconds to 24 hours.
+            wait: How long to wait for the lock before raising ``LockHeld``.
+            mode: ``shared`` allows other shared holders.
+            priority: 0 (the default) to 9. Waiters with a higher priority are served first.
+            lock_delay: How long the lock stays unavailable after its lease has expired without a release.
+            max_hold: The time after which the lease ends despite renewals.
+            min_hold: The time after the grant for which the lock stays unavailable, even if it is released.
+            metadata: Shown to other clients together with the owner.
+        """
+        options = fields(mode=mode, priority=priority, metadata=metadata)
+        options |= duration_fields(lock_delay=lock_delay, max_hold=max_hold, min_hold=min_hold)
+        return Lock(self._session, name, ttl, wait, options)
+
+    def with_lock(self, name: str, function: Callable[[LockLease], T], **options: Any) -> T:
+        """Calls ``function(lease)`` while holding a lock, and returns its result. ``options`` are those of ``lock``.
+
+        Raises ``LockHeld`` if the lock is not available, and ``LeaseLost`` if it was lost during the call.
+        """
+        check_callback(function)
+        with self.lock(name, **options) as lease:
+            return call(function, lease)
+
+    def multilock(
+        self,
+        locks: Sequence[str | Mapping[str, str]],
+        *,
+        ttl: Duration = 30,
+        wait: Duration = 0,
+        lock_delay: Duration | None = None,
+        metadata: Mapping[str, str] | None = None,
+    ) -> Multilock:
+        """Returns a handle for several locks that are acquired atomically, so their order cannot cause a deadlock.
+
+        Each item is a name, or a mapping such as ``{"name": "a", "mode": "shared"}``. See ``lock`` for the options.
+        """
+        if isinstance(locks, str | Mapping):
+            raise TypeError(f"locks must be a list, but is {locks!r}.")
+        items = [{"name": item} if isinstance(item, str) else dict(item) for item in locks]
+        options = {**fields(locks=items, metadata=metadata), **duration_fields(lock_delay=lock_delay)}
+        return Multilock(self._session, ", ".join(item["name"] for item in items), ttl, wait, options)
+
+    def semaphore(
+        self,
+        name: str,
+        *,
+        permits: int = 1,
+        limit: int | None = None,
+        ttl: Duration = 30,
+        wait: Duration = 0,
+        priority: int | None = None,
+        metadata: Mapping[str, str] | None = None,
+    ) -> Semaphore:
+        """Returns a handle that acquires ``permits`` of a semaphore. See ``lock`` for the other options.
+
+        With ``limit``, the semaphore is created on first use and deleted when it is no longer used.
+        """
+        options = fields(permits=permits, limit=limit, priority=priority, metadata=metadata)
+        return Semaphore(self._session, name, ttl, wait, options)
+
+    def election(
+        self,
+        name: str,
+        *,
+        candidate: str | None = None,
+        value: Any = None,
+        ttl: Duration = 30,
+        wait: Duration = 0,
+        priority: int | None = None,
+    ) -> Election:
+        """Returns a handle for an election. See ``lock`` for ``ttl``, ``wait`` and ``priority``.
+
+        ``candidate`` defaults to the client's owner. Observers see the leader's JSON ``value``, such as its address.
+        """
+        options = fields(candidate=candidate, value=value, priority=priority)
+        return Election(self._session, name, ttl, wait, options)
+
+    def run_while_leader(
+        self,
+        name: str,
+        function: LeaderFunction[T],
+        *,
+        candidate: str | None = None,
+        value: Any = None,
+        ttl: Duration = 30,
+        priority: int | None = None,
+        stop: threading.Event | None = None,
+    ) -> T | None:
+        """Campaigns, runs ``function`` as the leader, and campaigns again whenever leadership is lost.
+
+        With ``Client`` the call is ``function(leadership, done)``. ``done`` is a ``threading.Event`` that is set when
+        leadership is lost or ``stop`` is set, and the function must then return promptly. With asyncio the call is
+        ``function(leadership)``, and it is cancelled instead. The next campaign begins after the function has ended.
+
+        If the function returns or raises while it is still the leader, this method resigns and passes on the result
+        or the exception. It returns None if ``stop`` interrupts it. See ``election`` for the other options.
+        """
+        check_callback(function)
+        election = self.election(name, candidate=candidate, value=value, ttl=ttl, wait=math.inf, priority=priority)
+        return run_while_leader(election, function, stop)
+
+    def group(
+        self, name: str, *, member: str | None = None, data: Any = None, weight: int = 1, ttl: Duration = 30
+    ) -> Group:
+        """Returns a handle for a group.
+
+        ``member`` defaults to the client's owner. Other clients see its JSON ``data``. Partitions are assigned in
+        proportion to ``weight``.
+        """
+        return Group(self._session, name, ttl, None, fields(member=member, data=data, weight=weight))
+
+    def once(self, key: str, *, ttl: Duration = 30, wait: Duration = 10) -> Once:
+        """Returns a handle for a value that one client computes, under a lease of ``ttl``, while the others wait."""
+        return Once(self._session, key, ttl, wait, {})
+
+    def barrier(self, name: str) -> Barrier:
+        """Returns a handle for a barrier."""
+        return Barrier(self._session, name)
+
+    def counter(self, name: str) -> Counter:
+        """Returns a handle for a counter."""
+        return Counter(self._session, name)
+
+    def config(self, key: str) -> Config:
+        """Returns a handle for a configuration key."""
+        return Config(self._session, key)
+
+    def fence(self, resource: str) -> Fence:
+        """Returns a handle for the fence of a resource."""
+        return Fence(self._session, resource)
+
+    def queue(self, name: str) -> Queue:
+        """Returns a handle for a queue."""
+        return Queue(self._session, name)
+
+    def schedule(self, name: str) -> Schedule:
+        """Returns a handle for a schedule."""
+        return Schedule(self._session, name)
+
+    def rate_limit(
+        self,
+        name: str,
+        limit: int,
+        window: Duration | None = None,
+        *,
+        burst: int | None = None,
+        period: Literal["day", "month"] | None = None,
+        time_zone: str | None = None,
+    ) -> RateLimit:
+        """Returns a handle for a rate limit.
+
+        It allows ``limit`` per ``window`` with at most ``burst`` at once, or ``limit`` per calendar ``period`` in the
+        IANA ``time_zone``.
+        """
+        options = fields(limit=limit, burst=burst, period=period, time_zone=time_zone)
+        return RateLimit(self._session, name, {**options, **duration_fields(window=window)})
+
+    def take_rate_limits(
+        self, limits: Sequence[Mapping[str, Any]], *, wait: Duration = 0
+    ) -> list[models.RateLimitState]:
+        """Takes from several rate limits atomically. Raises ``RateLimited`` if that is not possible within ``wait``.
+
+        Each limit has the fields of the HTTP API, such as ``{"name": "api", "limit": 10, "windowMs": 1000}``.
+        """
+
+        def build(seconds: float) -> Request:
+            body = {"limits": [{**limit, "waitMs": to_ms(seconds)} for limit in limits]}
+            return keyed_request("POST", "/v1/rate-limits/take", body, seconds)
+
+        response = self._session.long_poll(build, wait_seconds(wait), timeout_codes=["rate-limited"])
+        return [parse(models.RateLimitState, item) for item in response.json()["limits"]]
+
+    def transaction(
+        self,
+        then: Sequence[Mapping[str, Any]],
+        *,
+        conditions: Sequence[Mapping[str, Any]] = (),
+        otherwise: Sequence[Mapping[str, Any]] = (),
+    ) -> models.TransactionResult:
+        """Atomically applies the operations ``then`` if all ``conditions`` hold, and else those in ``otherwise``.
+
+        Conditions and operations have the fields of the HTTP API, such as ``{"increment": {"counter": "orders"}}``.
+        """
+        request = keyed_request("POST", "/v1/transactions", {"if": conditions, "then": then, "else": otherwise})
+        keeper = self._session.keeper
+        with keeper.ending(keeper.find(_released_lease_ids([*then, *otherwise]))):
+            result = parse(models.TransactionResult, self._session.send(request))
+            for lease in keeper.find(_released_lease_ids(then if result.succeeded else otherwise)):
+                keeper.forget(lease)
+        return result
+
+    def locks(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.LockState]:
+        """Lists the locks that are held."""
+        return self._session.list(models.LockState, "/v1/locks", prefix=prefix, delimiter=delimiter)
+
+    def semaphores(
+        self, prefix: str | None = None, *, delimiter: Delimiter = None
+    ) -> Listing[models.SemaphoreState]:
+        """Lists the semaphores."""
+        return self._session.list(models.SemaphoreState, "/v1/semaphores", prefix=prefix, delimiter=delimiter)
+
+    def elections(
+        self, prefix: str | None = None, *, delimiter: Delimiter = None
+    ) -> Listing[models.ElectionState]:
+        """Lists the elections that have a leader."""
+        return self._session.list(models.ElectionState, "/v1/elections", prefix=prefix, delimiter=delimiter)
+
+    def groups(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.GroupState]:
+        """Lists the groups."""
+        return self._session.list(models.GroupState, "/v1/groups", prefix=prefix, delimiter=delimiter)
+
+    def barriers(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.BarrierState]:
+        """Lists the barriers that have waiting participants."""
+        return self._session.list(models.BarrierState, "/v1/barriers", prefix=prefix, delimiter=delimiter)
+
+    def counters(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.CounterState]:
+        """Lists the counters."""
+        return self._session.list(models.CounterState, "/v1/counters", prefix=prefix, delimiter=delimiter)
+
+    def fences(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.FenceState]:
+        """Lists the fences."""
+        return self._session.list(models.FenceState, "/v1/fences", prefix=prefix, delimiter=delimiter)
+
+    def queues(self, prefix: str | None = None, *, delimiter: Delimiter = None) -> Listing[models.QueueState]:
+        """Lists the queues."""
+        return self._session.list(models.QueueState, "/v1/queues", prefix=prefix, delimiter=delimiter)
+
+    def schedules(
+        self, prefix: str | None = None, *, delimiter: Delimiter = None
+    ) -> Listing[models.ScheduleState]:
+        """Lists the schedules."""
+        return self._session.list(models.ScheduleState, "/v1/schedules", prefix=prefix, delimiter=delimiter)
+
+    def rate_limits(
+        self, prefix: str | None = None, *, delimiter: Delimiter = None
+    ) -> Listing[models.RateLimitState]:
+        """Lists the rate limits that are partly or fully used."""
+        return self._session.list(models.RateLimitState, "/v1/rate-limits", prefix=prefix, delimiter=delimiter)
+
+    def configs(
+        self, prefix: str | None = None, *, delimiter: Delimiter = None, values: bool = False
+    ) -> Listing[models.ConfigState]:
+        """Lists the configuration keys, optionally with their ``values``."""
+        query = {"prefix": prefix, "delimiter": delimiter, "values": values or None}
+        return self._session.list(models.ConfigState, "/v1/config", **query)
+
+    def config_events(self, prefix: str | None = None) -> Generator[models.Event, None, None]:
+        """Yields an event for every change of a configuration key. It reconnects after outages."""
+        return self._session.transport.events(with_query("/v1/config", prefix=prefix))
+
+
+def _released_lease_ids(operations: Sequence[Mapping[str, Any]]) -> list[object]:
+    releases = [operation.get("release") for operation in operations]
+    return [release.get("leaseId") for release in releases if isinstance(release, Mapping)]
+
+
+def _key_from_environment() -> str | None:
+    if key := os.environ.get("LOCKSERVICE_KEY"):
+        return key.strip()
+    if path := os.environ.get("LOCKSERVICE_KEY_FILE"):
+        return Path(path).read_text().partition("\n")[0].strip()
+    return None

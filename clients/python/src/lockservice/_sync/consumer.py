@@ -1,0 +1,94 @@
+"""Runs message handlers on threads."""
+
+from __future__ import annotations
+
+import contextvars
+import queue
+import threading
+from collections.abc import Callable
+
+from .._cancellation import CancelToken
+from .._leases.message import Message
+from .deliveries import Deliveries, ends_consumer
+from .runtime import call, check_stop
+
+
+class Consumer:
+    """Dequeues only as many messages as there are free handler slots, so no leased message waits in a buffer.
+
+    The calling thread dequeues. Handler threads are started on demand and reused, so that thread-local resources such
+    as database connections last. They are daemon threads, so that a second Ctrl-C can end the process.
+    """
+
+    def __init__(self, deliveries: Deliveries, handler: Callable[[Message], object], concurrency: int) -> None:
+        self._deliveries = deliveries
+        self._handler = handler
+        self._concurrency = concurrency
+        self._threads: list[threading.Thread] = []
+        self._inbox: queue.SimpleQueue[Message | None] = queue.SimpleQueue()
+        self._finished: queue.SimpleQueue[None] = queue.SimpleQueue()
+        self._running = 0
+        self._stopping = CancelToken()
+        self._fatal: BaseException | None = None
+
+    def run(self, stop: threading.Event | None) -> None:
+        check_stop(stop)
+        context = contextvars.copy_context()
+        # While all handler slots are busy, this thread does not notice the stop, so the token has to report it.
+        reporting_stop = self._stopping.on_cancel(self._deliveries.begin_stopping)
+        try:
+            with reporting_stop, self._stopping.linked_to(stop), self._stopping.applied():
+                while not self._stopping.is_cancelled and not (stop and stop.is_set()):
+                    self._fill_free_slots(context)
+        finally:
+            self._deliveries.begin_stopping()
+            for _ in self._threads:
+                self._inbox.put(None)
+            for thread in self._threads:
+                thread.join()
+        if self._fatal is not None:
+            raise self._fatal
+
+    def _fill_free_slots(self, context: contextvars.Context) -> None:
+        if self._running == self._concurrency or not self._finished.empty():
+            self._finished.get()
+            self._running -= 1
+            return
+        messages = self._deliveries.poll(self._concurrency - self._running)
+        try:
+            self._running += len(messages)
+            while len(self._threads) < self._running:
+                thread = threading.Thread(
+                    target=context.copy().run, args=(self._work,), name="lockservice-handler", daemon=True
+                )
+                thread.start()
+                self._threads.append(thread)
+            while messages:
+                self._inbox.put(messages.pop(0))
+        finally:
+            for message in messages:
+                self._deliveries.abandon(message)
+
+    def _work(self) -> None:
+        while (message := self._inbox.get()) is not None:
+            try:
+                self._deliveries.settle(message, self._handle(message))
+            except BaseException as error:
+                self._deliveries.abandon(message)
+                self._fail(error)
+            finally:
+                self._finished.put(None)
+
+    def _handle(self, message: Message) -> BaseException | None:
+        try:
+            call(self._handler, message)
+        except BaseException as error:
+            if ends_consumer(error):
+                self._fail(error)
+            return error
+        return None
+
+    def _fail(self, error: BaseException) -> None:
+        """Stops the consumer and makes ``run`` raise the error. On this thread, ``SystemExit`` would be ignored."""
+        self._fatal = self._fatal or error
+        self._stopping.cancel()

@@ -1,0 +1,55 @@
+# Generated from _async/elections.py by scripts/generate_sync.py. Do not edit.
+"""Leader election."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .._clock import Duration
+from .._http.messages import keyed_request
+from .._json import fields, parse
+from .._leases.state import LeaseState
+from ..models import ElectionState
+from .lease import Acquirable, Lease
+from .resource import Observable
+
+
+class Leadership(Lease):
+    """The leader's lease. Its fencing token is the term."""
+
+    def proclaim(self, value: Any) -> None:
+        """Replaces the JSON value that observers see for the leader."""
+        self._resource._post("proclaim", {"leaseId": self.lease_id, "value": value})
+
+    def resign(self, successor: str | None = None) -> None:
+        """Hands leadership to ``successor`` if that candidate is waiting, and otherwise to the next candidate."""
+        body = fields(lease_id=self.lease_id, successor=successor)
+        self._end_with(keyed_request("POST", self._resource._path("resign"), body))
+
+
+class Election(Acquirable[Leadership], Observable):
+    """An election. As a context manager or decorator it campaigns once; see also the client's ``run_while_leader``."""
+
+    _collection = "elections"
+    _action = "campaign"
+    _owner_field = "candidate"
+    _timeout_code = "not-elected"
+
+    def campaign(self) -> Leadership:
+        """Becomes the leader. Raises ``NotElected`` if that does not happen within the handle's ``wait``."""
+        return self._acquire()
+
+    def get(self, *, after: int | None = None, wait: Duration = 0) -> ElectionState:
+        """Returns the leader and the candidates. Waits up to ``wait`` for a leader whose term exceeds ``after``."""
+
+        def has_new_leader(body: Any) -> bool:
+            return body["leader"] is not None and (after is None or body["leader"]["term"] > after)
+
+        return parse(ElectionState, self._get_when(wait, has_new_leader, ("not-found",), after=after))
+
+    def depose(self, *, reason: str | None = None) -> None:
+        """Revokes the current leader's lease. ``reason`` is recorded in the audit log."""
+        self._delete(reason=reason)
+
+    def _new_lease(self, grant: Any, state: LeaseState) -> Leadership:
+        return Leadership(self, state)

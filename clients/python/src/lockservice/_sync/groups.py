@@ -1,0 +1,62 @@
+# Generated from _async/groups.py by scripts/generate_sync.py. Do not edit.
+"""Group membership and partition assignment."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from .._clock import Duration, wait_seconds
+from .._json import fields, parse
+from .._leases.state import LeaseState
+from ..models import Assignment, GroupState, Partition
+from .lease import Acquirable, Lease
+from .resource import Observable
+
+
+class Membership(Lease):
+    """A member's lease."""
+
+    def assignment(
+        self, partitions: int, *, released: Iterable[Partition] = (), after: int | None = None, wait: Duration = 0
+    ) -> Assignment:
+        """Returns this member's share of the partitions. All members must pass the same number of ``partitions``.
+
+        ``released`` hands back revoked partitions. The call waits up to ``wait`` for a generation above ``after``.
+        """
+        returned = [fields(partition=item.partition, fencing_token=item.fencing_token) for item in released]
+        body = fields(lease_id=self.lease_id, partitions=partitions, released=returned, after=after)
+        # The service may respond early so that the member checks in on time. Every response is therefore final.
+        response = self._session.long_poll(self._resource._waiting_post("assignment", body), wait_seconds(wait))
+        return parse(Assignment, response.json())
+
+
+class Group(Acquirable[Membership], Observable):
+    """A group of live processes. As a context manager it joins the group for the block."""
+
+    _collection = "groups"
+    _action = "join"
+    _owner_field = "member"
+
+    def join(self) -> Membership:
+        """Joins the group. An existing member with the same name is replaced."""
+        return self._acquire()
+
+    def get(self, *, members: int | None = None, after: int | None = None, wait: Duration = 0) -> GroupState:
+        """Returns the members. Waits up to ``wait`` for a generation above ``after``, or for a number of ``members``.
+
+        Raises ``TooFewMembers`` if that number is not reached.
+        """
+
+        def has_changed(body: Any) -> bool:
+            return after is None or body["generation"] > after
+
+        body = self._get_when(wait, has_changed, ("too-few-members",), members=members, after=after)
+        return parse(GroupState, body)
+
+    def remove(self, member: str, *, reason: str | None = None) -> None:
+        """Removes a member by revoking its lease."""
+        self._delete(member=member, reason=reason)
+
+    def _new_lease(self, grant: Any, state: LeaseState) -> Membership:
+        return Membership(self, state)

@@ -1,0 +1,55 @@
+# Generated from _async/once.py by scripts/generate_sync.py. Do not edit.
+"""Values that one client computes while the others wait for the result."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .._clock import Duration
+from .._http.messages import keyed_request
+from .._json import duration_fields
+from .._leases.state import LeaseState
+from .lease import Acquirable, Lease
+from .resource import Resource
+
+
+class Turn(Lease):
+    """Either the finished ``value``, or, if ``is_loader`` is true, the lease under which this client computes it.
+
+    If the loader releases the lease without publishing, the next waiter becomes the loader.
+    """
+
+    def __init__(self, resource: Resource, state: LeaseState, is_loader: bool, value: Any) -> None:
+        super().__init__(resource, state)
+        self.is_loader = is_loader
+        self.value = value
+
+    def publish(self, value: Any, *, ttl: Duration = 60) -> None:
+        """Passes a JSON value to all waiters, caches it for ``ttl``, and ends the lease."""
+        body = {"leaseId": self.lease_id, "value": value, **duration_fields(ttl=ttl)}
+        self._end_with(keyed_request("PUT", self._resource._path(), body))
+        self.value = value
+
+
+class Once(Acquirable[Turn]):
+    """A cached value that only one client computes at a time. Use it as a context manager."""
+
+    _collection = "once"
+    _action = ""
+    _timeout_code = "not-loaded"
+
+    def acquire(self) -> Turn:
+        """Returns the value or the lease to compute it. Raises ``NotLoaded`` if neither comes within ``wait``."""
+        return self._acquire()
+
+    def remove(self, *, reason: str | None = None) -> None:
+        """Invalidates the value, so that the next caller computes it again."""
+        self._delete(reason=reason)
+
+    def _new_lease(self, grant: Any, state: LeaseState) -> Turn:
+        return Turn(self, state, True, grant.get("value"))
+
+    def _without_lease(self, body: Any) -> Turn:
+        state = LeaseState("", 0, 0, 0)
+        state.is_released = True
+        return Turn(self, state, False, body.get("value"))

@@ -1,0 +1,185 @@
+# Generated from _async/queues.py by scripts/generate_sync.py. Do not edit.
+"""Queues with at-least-once delivery."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, Literal
+
+from .._clock import Duration, wait_seconds
+from .._http.messages import keyed_request, path_segment
+from .._json import duration_fields, fields, parse
+from .._leases.message import Message
+from ..errors import LeaseLost
+from ..models import NewMessage, QueueState, StoredMessage
+from .consumer import Consumer
+from .deliveries import Deliveries
+from .resource import Resource
+from .runtime import check_callback
+
+
+class Queue(Resource):
+    """A queue. A delivered message is leased, and is delivered again unless it is acknowledged."""
+
+    _collection = "queues"
+
+    def enqueue(
+        self,
+        body: Any,
+        *,
+        priority: int | None = None,
+        delay: Duration | None = None,
+        ttl: Duration | None = None,
+        deduplication_key: str | None = None,
+        group_id: str | None = None,
+    ) -> str:
+        """Enqueues a message exactly once and returns its id. Raises ``QueueFull`` at the maximum length.
+
+        Args:
+            body: Any JSON-serializable value.
+            priority: 0 (the default) to 9. Higher priorities are delivered first.
+            delay: The time before the message can be delivered.
+            ttl: The time after which the message is dropped if it has not been processed.
+            deduplication_key: Further messages with this key are dropped within the queue's deduplication window.
+            group_id: Messages of one group are delivered one at a time, in order.
+        """
+        message = NewMessage(body, priority, delay, ttl, deduplication_key, group_id)
+        return str((self._post("enqueue", message.to_json()))["messageId"])
+
+    def enqueue_all(self, messages: Iterable[Any]) -> list[str]:
+        """Atomically enqueues up to 100 messages, each a body or a ``NewMessage``, and returns their ids."""
+        if isinstance(messages, str | bytes | Mapping):
+            raise TypeError(f"Expected a list of messages, but got a {type(messages).__name__}. Use enqueue for one.")
+        batch = [(item if isinstance(item, NewMessage) else NewMessage(item)).to_json() for item in messages]
+        return list((self._post("enqueue", {"messages": batch}))["messageIds"])
+
+    def consume(
+        self,
+        handler: Callable[[Message], object],
+        *,
+        concurrency: int = 1,
+        lease: Duration = 30,
+        retry_delay: Duration | None = None,
+        stop: threading.Event | None = None,
+    ) -> None:
+        """Calls ``handler`` for each message until ``stop`` is set. It continues through outages.
+
+        A message is acknowledged when its handler returns, and returned to the queue when the handler raises. It can
+        also be delivered again after a crash, so handlers should be idempotent.
+
+        Setting ``stop``, ``KeyboardInterrupt`` and task cancellation all stop dequeuing and wait for the running
+        handlers. A second interrupt or cancellation gives up on them. If a handler calls ``sys.exit``, its message is
+        returned and this method raises ``SystemExit``. While stopping, an ack or nack is retried for at most 10 s.
+
+        Args:
+            handler: Receives a ``Message``. With ``Client`` it runs on a thread, with asyncio in a task.
+            concurrency: The maximum number of handlers that run at the same time.
+            lease: How soon a message is redelivered if this process dies. It is renewed while the handler runs.
+            retry_delay: A fixed delay before a message is delivered again after its handler has failed. By
+                default the queue's ``backoff`` setting applies, which is 0 unless it has been set.
+            stop: The event that ends the consumer.
+
+        Raises:
+            TypeError: The handler is a generator function, or an async function that was passed to ``Client``.
+        """
+        check_callback(handler)
+        if not isinstance(concurrency, int) or concurrency < 1:
+            raise ValueError(f"concurrency must be an integer of at least 1, but is {concurrency!r}.")
+        Consumer(Deliveries(self, lease, retry_delay), handler, concurrency).run(stop)
+
+    def dequeue(self, max_messages: int = 1, *, wait: Duration = 0, lease: Duration = 30) -> list[Message]:
+        """Leases up to ``max_messages`` (at most 100). Returns an empty list if none arrives within ``wait``.
+
+        These leases are not renewed: call ``ack`` or ``nack`` within ``lease``, or use ``consume``.
+        """
+        return Deliveries(self, lease).dequeue(max_messages, wait_seconds(wait))
+
+    def ack(self, *messages: Message) -> None:
+        """Deletes processed messages. Raises ``LeaseLost`` if a lease had expired; the others are still deleted."""
+        if not messages:
+            return
+        lost = (self._post("ack", {"leaseIds": [message.lease_id for message in messages]}))["lost"]
+        if lost:
+            ids = ", ".join(message.message_id for message in messages if message.lease_id in lost)
+            raise LeaseLost({"code": "lease-lost", "detail": f"The leases of these messages had expired: {ids}."})
+
+    def nack(self, *messages: Message, delay: Duration | None = None, reason: str | None = None) -> None:
+        """Returns messages for redelivery after ``delay``, or by default after the queue's backoff.
+
+        ``reason`` is stored in each message's delivery history.
+        """
+        if messages:
+            body = fields(lease_ids=[message.lease_id for message in messages], reason=reason)
+            self._post("nack", {**body, **duration_fields(delay=delay)})
+
+    def get(self) -> QueueState:
+        """Returns the message counts and the settings."""
+        return parse(QueueState, self._get())
+
+    def set(
+        self,
+        *,
+        max_length: int | None = None,
+        max_deliveries: int | None = None,
+        backoff: Duration | None = None,
+        max_backoff: Duration | None = None,
+        on_dead_letter: Literal["continue", "stop"] | None = None,
+        deduplicate: Literal["window", "until-acked"] | None = None,
+        deduplication_window: Duration | None = None,
+        reason: str | None = None,
+    ) -> QueueState:
+        """Replaces the queue's settings. Omitted settings are reset to their defaults."""
+        body = fields(
+            max_length=max_length, max_deliveries=max_deliveries, on_dead_letter=on_dead_letter, deduplicate=deduplicate
+        )
+        body |= duration_fields(backoff=backoff, max_backoff=max_backoff, deduplication_window=deduplication_window)
+        return parse(QueueState, self._put(body, reason=reason))
+
+    def pause(self, *, reason: str | None = None) -> QueueState:
+        """Stops deliveries to all consumers until ``resume``. The queue still accepts messages."""
+        return parse(QueueState, self._post("pause", reason=reason))
+
+    def resume(self, *, reason: str | None = None) -> QueueState:
+        """Resumes deliveries after ``pause``."""
+        return parse(QueueState, self._post("resume", reason=reason))
+
+    def messages(self, state: Literal["ready", "delayed", "leased", "dead"] | None = None) -> list[StoredMessage]:
+        """Lists messages without delivering them."""
+        return self._session.list(StoredMessage, self._path("messages"), state=state)
+
+    def message(self, message_id: str) -> StoredMessage:
+        """Returns a message with its delivery history. Raises ``NotFound`` once it has been acknowledged."""
+        return parse(StoredMessage, self._get(f"messages/{path_segment(message_id)}"))
+
+    def change(
+        self, message_id: str, *, delay: Duration | None = None, priority: int | None = None, reason: str | None = None
+    ) -> StoredMessage | None:
+        """Reschedules a message or a dead letter. Changing the priority gives the message a new id.
+
+        Returns the changed message, or None if a consumer has already processed it.
+        """
+        path = self._path(f"messages/{path_segment(message_id)}", reason=reason)
+        body = {**fields(priority=priority), **duration_fields(delay=delay)}
+        changed = self._session.send(keyed_request("PATCH", path, body))
+        return None if changed is None else parse(StoredMessage, changed)
+
+    def remove_message(self, message_id: str, *, force: bool = False, reason: str | None = None) -> None:
+        """Deletes a message. A message that is leased to a consumer needs ``force``."""
+        path = self._path(f"messages/{path_segment(message_id)}", force=force or None, reason=reason)
+        self._session.send(keyed_request("DELETE", path))
+
+    def purge(self, state: Literal["ready", "delayed", "dead", "all"], *, reason: str | None = None) -> int:
+        """Deletes the messages in a state and returns their number. Leased messages are never purged."""
+        return int((self._post("purge", {"state": state}, reason=reason))["purged"])
+
+    def redrive(
+        self, max_messages: int | None = None, *, message_ids: Sequence[str] | None = None, reason: str | None = None
+    ) -> int:
+        """Moves dead letters back into the queue, by default all of them, and returns their number."""
+        body = fields(max=max_messages, message_ids=message_ids)
+        return int((self._post("redrive", body, reason=reason))["redriven"])
+
+    def remove(self, *, reason: str | None = None) -> None:
+        """Deletes the queue with all its messages."""
+        self._delete(reason=reason)

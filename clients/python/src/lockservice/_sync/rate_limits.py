@@ -1,0 +1,40 @@
+# Generated from _async/rate_limits.py by scripts/generate_sync.py. Do not edit.
+"""Rate limits."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .._clock import Duration, wait_seconds
+from .._json import parse
+from ..models import RateLimitState
+from .resource import Resource
+from .session import Session
+
+
+class RateLimit(Resource):
+    """A rate limit that all processes share."""
+
+    _collection = "rate-limits"
+
+    def __init__(self, session: Session, name: str, options: dict[str, Any]) -> None:
+        super().__init__(session, name)
+        self._options = options
+
+    def take(self, cost: int = 1, *, wait: Duration = 0) -> RateLimitState:
+        """Takes ``cost`` from the limit. Raises ``RateLimited`` if that is not possible within ``wait``."""
+        build = self._waiting_post("take", {**self._options, "cost": cost})
+        response = self._session.long_poll(build, wait_seconds(wait), timeout_codes=["rate-limited"])
+        return parse(RateLimitState, response.json())
+
+    def give_back(self, cost: int = 1) -> None:
+        """Refunds a cost that was taken in the current window and not used."""
+        self._post("give-back", {"cost": cost})
+
+    def get(self) -> RateLimitState:
+        """Returns the remaining capacity without taking any."""
+        return parse(RateLimitState, self._get())
+
+    def reset(self, *, reason: str | None = None) -> None:
+        """Restores the full capacity."""
+        self._delete(reason=reason)

@@ -1,0 +1,154 @@
+# Generated from _async/session.py by scripts/generate_sync.py. Do not edit.
+"""The state that a client shares with all its handles."""
+
+from __future__ import annotations
+
+import functools
+import logging
+import os
+import socket
+from collections.abc import Callable, Container
+from typing import Any, TypeVar
+
+from .._clock import now, to_ms
+from .._http.endpoints import Endpoints
+from .._http.messages import Request, Response, keyed_request, with_query
+from .._http.transport import Transport, OnAbandoned
+from .._json import parse
+from .._leases.keeper import LeaseKeeper
+from .._leases.state import LeaseState
+from ..errors import LeaseLost, OutcomeUnknown, ServiceError
+from ..models import Listing
+from .runtime import sleep, wait_for_cleanup
+
+_log = logging.getLogger("lockservice")
+
+T = TypeVar("T")
+
+MAX_WAIT = 600.0
+"""The longest wait that the service accepts in one request, in seconds."""
+
+
+class Session:
+    """Owns the connections and the background work.
+
+    Both exist once per process. A forked child has none of its parent's threads and must not use its parent's sockets,
+    so it starts afresh. Comparing process ids also covers servers that fork without running Python's fork hooks.
+    """
+
+    def __init__(self, endpoints: Endpoints, owner: str | None, retry_timeout: float) -> None:
+        self.endpoints = endpoints
+        self._owner = owner
+        self._retry_timeout = retry_timeout
+        self._by_process: dict[int, tuple[Transport, LeaseKeeper]] = {}
+
+    @property
+    def owner(self) -> str:
+        return self._owner or f"{socket.gethostname()}:{os.getpid()}"
+
+    @property
+    def transport(self) -> Transport:
+        return self._of_this_process()[0]
+
+    @property
+    def keeper(self) -> LeaseKeeper:
+        return self._of_this_process()[1]
+
+    def send(self, request: Request) -> Any:
+        """Sends a request with retries, and returns the parsed response body."""
+        return (self.transport.send(request)).json()
+
+    def list(self, model: type[T], path: str, **query: object) -> Listing[T]:
+        """Reads all pages of a listing."""
+        listing: Listing[T] = Listing([], [])
+        after = None
+        while True:
+            page = self.send(Request("GET", with_query(path, after=after, **query)))
+            listing.extend(parse(model, item) for item in page["items"])
+            listing.prefixes.extend(page.get("prefixes", []))
+            after = page["next"]
+            if after is None:
+                return listing
+
+    def long_poll(
+        self,
+        build: Callable[[float], Request],
+        wait: float,
+        *,
+        timeout_codes: Container[str | None] = (),
+        is_final: Callable[[Any], bool] | None = None,
+        on_abandoned: OnAbandoned | None = None,
+    ) -> Response:
+        """Waits for up to ``wait`` seconds, through outages, in as many requests as that takes.
+
+        ``build`` creates a request that waits for the given seconds. The service reports that a request timed out
+        either with one of ``timeout_codes``, or with a body for which ``is_final`` returns false.
+        """
+        ends_at, remaining = now() + wait, wait
+        while True:
+            request, started_at = build(min(remaining, MAX_WAIT)), now()
+            is_last = remaining <= MAX_WAIT
+            try:
+                response = self.transport.send(request, on_abandoned=on_abandoned)
+                if is_last or is_final is None or is_final(response.json()):
+                    return response
+            except ServiceError as error:
+                if is_last or not (error.is_transient or error.code in timeout_codes):
+                    raise
+                if error.is_transient:
+                    _log.warning("%r failed, still waiting: %s", request, error)
+                if error.is_transient or now() - started_at < request.wait / 2:
+                    sleep(max(0, min(error.retry_after or 1, ends_at - now())))
+            remaining = max(0, ends_at - now())
+
+    def acquire(
+        self, path: str, body: dict[str, Any], wait: float | None, timeout_code: str | None
+    ) -> tuple[Any, LeaseState | None]:
+        """Requests a lease and starts renewing it. ``wait`` is None for operations that have no wait queue.
+
+        Returns the response body, and the lease if the response granted one. There is no suspension point between
+        receiving the grant and returning it, so a cancelled caller either undoes the request or gets the lease.
+        """
+
+        def build(seconds: float) -> Request:
+            return keyed_request("POST", path, body if wait is None else {**body, "waitMs": to_ms(seconds)}, seconds)
+
+        keeper = self.keeper
+        reopen_path = path.removesuffix("acquire") + "release" if body.get("minHoldMs") else None
+        undo = functools.partial(keeper.undo_acquire, reopen_path)
+        remaining = wait or 0
+        ends_at = now() + remaining
+        while True:
+            try:
+                response = self.long_poll(build, remaining, timeout_codes=[timeout_code], on_abandoned=undo)
+            except LeaseLost:
+                pass  # An earlier attempt was granted the lease, and it expired before the retry arrived.
+            else:
+                grant = response.json()
+                if "leaseId" not in grant:
+                    return grant, None
+                state = LeaseState.from_grant(grant, response.sent_at)
+                if state.is_held:
+                    keeper.keep(state)
+                    return grant, state
+                # The lease is too close to its expiry to use. Release it, so that it does not block the next request.
+                wait_for_cleanup(keeper.release_unused(state, reopen_path))
+            if now() > ends_at + self._retry_timeout:
+                detail = "Every lease had almost expired by the time its response arrived. Use a longer ttl."
+                raise OutcomeUnknown({"code": "unreachable", "detail": detail})
+            remaining = max(0, ends_at - now())
+
+    def close(self) -> None:
+        # Closing the transport first aborts the waiting calls, so that none of them is granted a lease afterwards.
+        try:
+            self.transport.close()
+        finally:
+            cleanup = self.keeper.close()
+        wait_for_cleanup(cleanup)
+
+    def _of_this_process(self) -> tuple[Transport, LeaseKeeper]:
+        pid = os.getpid()
+        if pid not in self._by_process:
+            transport = Transport(self.endpoints, self._retry_timeout)
+            self._by_process.setdefault(pid, (transport, LeaseKeeper(self.endpoints, self._retry_timeout)))
+        return self._by_process[pid]

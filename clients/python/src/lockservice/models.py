@@ -1,0 +1,331 @@
+"""The values that calls accept and return. Durations are in seconds, and timestamps are timezone-aware."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any, Literal, TypeVar
+
+from ._clock import Duration
+from ._json import Seconds, duration_fields, fields
+
+T = TypeVar("T")
+
+LockMode = Literal["exclusive", "shared"]
+
+
+class Listing(list[T]):
+    """The result of a list call. With ``delimiter="/"``, ``prefixes`` holds the "subfolders" of the listed level."""
+
+    def __init__(self, items: Iterable[T], prefixes: list[str]) -> None:
+        super().__init__(items)
+        self.prefixes = prefixes
+
+
+@dataclass(frozen=True)
+class Event:
+    """A change of a resource."""
+
+    type: str
+    """For example ``acquired``. ``resync`` comes first, and again whenever events may have been missed."""
+    data: dict[str, Any]
+    """The event's fields as in the HTTP API. For ``resync``, the complete state."""
+
+
+@dataclass(frozen=True)
+class LockHolder:
+    owner: str
+    mode: LockMode
+    fencing_token: int
+    acquired_at: datetime
+    remaining: Seconds | None
+    metadata: dict[str, str]
+
+
+@dataclass(frozen=True)
+class LockWaiter:
+    position: int
+    owner: str
+    mode: LockMode
+    waiting: Seconds
+
+
+@dataclass(frozen=True)
+class LockState:
+    name: str
+    held: bool
+    mode: LockMode | None
+    holders: list[LockHolder]
+    queue_length: int
+    waiters: list[LockWaiter] = field(default_factory=list)
+    """Empty in listings."""
+    lock_delay_remaining: Seconds | None = None
+
+
+@dataclass(frozen=True)
+class PermitHolder:
+    owner: str
+    permits: int
+    fencing_token: int
+    acquired_at: datetime
+    remaining: Seconds | None
+    metadata: dict[str, str]
+    members: list[str] | None = None
+
+
+@dataclass(frozen=True)
+class PermitWaiter:
+    position: int
+    owner: str
+    permits: int
+    waiting: Seconds
+
+
+@dataclass(frozen=True)
+class SemaphoreState:
+    name: str
+    limit: int
+    available: int
+    holders: list[PermitHolder]
+    queue_length: int
+    waiters: list[PermitWaiter] = field(default_factory=list)
+    members: list[str] | None = None
+    """The named resources, if the semaphore is a pool."""
+
+
+@dataclass(frozen=True)
+class Leader:
+    candidate: str
+    value: Any
+    term: int
+    elected_at: datetime
+    remaining: Seconds | None
+
+
+@dataclass(frozen=True)
+class ElectionState:
+    name: str
+    leader: Leader | None
+    candidates: list[str]
+    """The waiting candidates, in the order in which they will become leader."""
+
+
+@dataclass(frozen=True)
+class Member:
+    member: str
+    data: Any
+    weight: int
+    joined_at: datetime
+    remaining: Seconds | None
+
+
+@dataclass(frozen=True)
+class GroupState:
+    name: str
+    generation: int
+    """Increases with every change of the membership."""
+    members: list[Member]
+
+
+@dataclass(frozen=True)
+class Partition:
+    partition: int
+    fencing_token: int
+
+
+@dataclass(frozen=True)
+class Assignment:
+    """A group member's share of the partitions."""
+
+    generation: int
+    partitions: int
+    assigned: list[Partition]
+    """The partitions to work on while the membership is held."""
+    revoked: list[Partition]
+    """Stop working on these and pass them as ``released`` in the next call. Only then are they reassigned."""
+    sync_after: Seconds
+    """Request the assignment again within this time."""
+
+
+@dataclass(frozen=True)
+class Participant:
+    participant: str
+    data: Any
+
+
+@dataclass(frozen=True)
+class Generation:
+    """The participants that passed a barrier together."""
+
+    name: str
+    generation: int
+    parties: int
+    participants: list[Participant]
+
+
+@dataclass(frozen=True)
+class BarrierState:
+    name: str
+    parties: int | None
+    generation: int | None = None
+    """The last generation that passed the barrier."""
+    participants: list[Participant] = field(default_factory=list)
+    arrived: list[str] = field(default_factory=list)
+    """The participants' names. Listings fill this instead of ``participants``."""
+
+
+@dataclass(frozen=True)
+class CounterState:
+    name: str
+    value: int
+    version: int
+    modified_at: datetime
+
+
+@dataclass(frozen=True)
+class ConfigValue:
+    value: Any
+    """Parsed JSON, a ``str`` for other text, and ``bytes`` for any other content type."""
+    etag: str
+    """Pass this to ``put`` to replace the value only if it has not changed."""
+
+
+@dataclass(frozen=True)
+class ConfigState:
+    """A version of a configuration key. Listings with ``values=True`` fill ``value``, ``text`` or ``base64``."""
+
+    key: str
+    version: int
+    size: int
+    content_type: str
+    modified_at: datetime
+    modified_by: str
+    comment: str | None = None
+    etag: str | None = None
+    value: Any = None
+    text: str | None = None
+    base64: str | None = None
+
+
+@dataclass(frozen=True)
+class FenceState:
+    resource: str
+    highest: int
+    """The highest fencing token that has passed. Lower tokens are rejected."""
+
+
+@dataclass(frozen=True)
+class RateLimitState:
+    name: str
+    remaining: int
+    """The cost that can be taken immediately."""
+    reset: Seconds
+    """The time until the full limit is available again."""
+    limit: int | None = None
+    window: Seconds | None = None
+    burst: int | None = None
+
+
+@dataclass(frozen=True)
+class QueueSettings:
+    max_length: int
+    max_deliveries: int
+    deduplication_window: Seconds
+    backoff: Seconds = 0
+    max_backoff: Seconds = 0
+    on_dead_letter: str = "continue"
+    deduplicate: str = "window"
+
+
+@dataclass(frozen=True)
+class QueueState:
+    name: str
+    ready: int
+    delayed: int
+    leased: int
+    dead_lettered: int
+    oldest_age: Seconds | None
+    settings: QueueSettings
+    paused: bool = False
+
+
+@dataclass(frozen=True)
+class NewMessage:
+    """A message body with the options of ``Queue.enqueue``, for batches and schedules."""
+
+    body: Any
+    priority: int | None = None
+    delay: Duration | None = None
+    ttl: Duration | None = None
+    deduplication_key: str | None = None
+    group_id: str | None = None
+
+    def to_json(self) -> dict[str, Any]:
+        """Returns the message as the HTTP API expects it."""
+        options = fields(priority=self.priority, deduplication_key=self.deduplication_key, group_id=self.group_id)
+        return {"body": self.body, **options, **duration_fields(delay=self.delay, ttl=self.ttl)}
+
+
+@dataclass(frozen=True)
+class PastDelivery:
+    at: datetime
+    ended: str
+    """How the delivery ended, for example ``nacked`` or ``expired``."""
+    owner: str | None = None
+    reason: str | None = None
+
+
+@dataclass(frozen=True)
+class StoredMessage:
+    """A message as the queue stores it. Reading it does not deliver it."""
+
+    message_id: str
+    state: str
+    """``ready``, ``delayed``, ``leased`` or ``dead``."""
+    body: Any
+    priority: int
+    delivery_count: int
+    enqueued_at: datetime
+    deliveries: list[PastDelivery] = field(default_factory=list)
+    """The last five deliveries."""
+    group_id: str | None = None
+    available_at: datetime | None = None
+    scheduled_at: datetime | None = None
+    """The time of the schedule's run that enqueued the message, if a schedule did."""
+
+
+@dataclass(frozen=True)
+class SkippedRun:
+    at: datetime
+    reason: str
+    """``missed``, ``duplicate``, ``queue-full`` or ``quota-exceeded``."""
+
+
+@dataclass(frozen=True)
+class ScheduleState:
+    name: str
+    queue: str
+    message: dict[str, Any]
+    """The message with the field names of the HTTP API."""
+    missed: str
+    state: str
+    """``active``, ``paused``, ``suspended`` or ``invalid``. ``error`` explains the last two."""
+    next_at: datetime | None
+    skipped_runs: int
+    last_at: datetime | None
+    last_message_id: str | None
+    cron: str | None = None
+    time_zone: str | None = None
+    every: Seconds | None = None
+    last_skipped: SkippedRun | None = None
+    principal: str | None = None
+    error: str | None = None
+
+
+@dataclass(frozen=True)
+class TransactionResult:
+    succeeded: bool
+    """True if all conditions held and ``then`` was applied, false if ``otherwise`` was applied."""
+    results: list[Any]
+    """One result per applied operation, with the field names of the HTTP API."""

@@ -1,0 +1,118 @@
+// The fields that each request accepts. The compiler checks these tables against the contract, so they cannot miss a new field.
+import { checkOptions, typeName } from "./arguments.js";
+import type { Schemas } from "./errors.js";
+
+type FieldType = "integer" | "int64" | "number" | "string" | "object" | "array" | "any";
+type Fields<Name extends keyof Schemas, Extra extends string = never> = Record<keyof Schemas[Name] | Extra, FieldType>;
+type LeaseFields<Name extends keyof Schemas> = Fields<Name, "marginMs" | "signal">;
+
+const TYPES: Record<FieldType, { description: string; matches(value: unknown): boolean }> = {
+  integer: { description: "a number", matches: (value) => typeof value === "number" },
+  int64: { description: "a number or a bigint", matches: (value) => typeof value === "number" || typeof value === "bigint" },
+  number: { description: "a number", matches: (value) => typeof value === "number" },
+  string: { description: "a string", matches: (value) => typeof value === "string" },
+  object: { description: "an object", matches: (value) => typeof value === "object" && !Array.isArray(value) },
+  array: { description: "an array", matches: Array.isArray },
+  any: { description: "any value", matches: () => true },
+};
+
+/** Rejects unknown options and values of the wrong type. Ranges and required fields are left for the service to check. */
+export function checkFields<T extends object>(options: T, fields: Record<string, FieldType>): T {
+  for (const [name, value] of Object.entries(checkOptions(options, Object.keys(fields)))) {
+    const type = fields[name]!;
+    if (value === undefined || value === null) {
+      continue;
+    }
+
+    if (!TYPES[type].matches(value)) {
+      throw new TypeError(`${name} must be ${TYPES[type].description}, but got ${typeName(value)}.`);
+    }
+
+    if (type === "integer" && !Number.isInteger(value)) {
+      throw new RangeError(`${name} must be an integer, but got ${value}.`);
+    }
+  }
+
+  return options;
+}
+
+const LEASE = { ttlMs: "integer", marginMs: "number", signal: "any" } as const;
+const QUEUED_LEASE = { ...LEASE, waitMs: "number", priority: "integer", leaseId: "string" } as const;
+const HOLDER = { owner: "string", metadata: "object" } as const;
+
+export const LOCK: LeaseFields<"AcquireRequest"> = {
+  ...QUEUED_LEASE,
+  ...HOLDER,
+  mode: "string",
+  lockDelayMs: "integer",
+  minHoldMs: "integer",
+  maxHoldMs: "integer",
+};
+export const MULTI_LOCK: Omit<LeaseFields<"MultiAcquireRequest">, "locks"> = {
+  ...LEASE,
+  ...HOLDER,
+  waitMs: "number",
+  lockDelayMs: "integer",
+};
+export const LOCK_ENTRY: Fields<"LockToAcquire"> = { name: "string", mode: "string" };
+export const PERMITS: LeaseFields<"AcquirePermitsRequest"> = { ...QUEUED_LEASE, ...HOLDER, permits: "integer", limit: "integer" };
+export const SEMAPHORE: Fields<"SetSemaphoreRequest"> = { limit: "integer", members: "array" };
+export const CAMPAIGN: LeaseFields<"CampaignRequest"> = { ...QUEUED_LEASE, candidate: "string", value: "any" };
+export const JOIN: LeaseFields<"JoinRequest"> = { ...LEASE, member: "string", data: "any", weight: "integer" };
+export const ASSIGNMENT: Omit<Fields<"AssignmentRequest">, "leaseId"> = {
+  partitions: "integer",
+  released: "array",
+  after: "int64",
+  waitMs: "number",
+};
+export const ONCE: Record<string, FieldType> = { ttlMs: "integer", leaseMs: "integer", waitMs: "number", signal: "any" };
+export const ARRIVE: Fields<"ArriveRequest", "signal"> = {
+  participant: "string",
+  parties: "integer",
+  data: "any",
+  waitMs: "number",
+  signal: "any",
+};
+export const INCREMENT: Fields<"IncrementRequest"> = { by: "int64", min: "int64", max: "int64", initial: "int64" };
+
+export const MESSAGE: Fields<"NewMessage"> = {
+  body: "any",
+  priority: "integer",
+  delayMs: "integer",
+  ttlMs: "integer",
+  deduplicationKey: "string",
+  groupId: "string",
+};
+export const DEQUEUE: Fields<"DequeueRequest"> = { max: "integer", waitMs: "number", leaseMs: "integer", owner: "string" };
+export const NACK: Omit<Fields<"NackRequest">, "leaseIds"> = { delayMs: "integer", reason: "string" };
+export const MESSAGE_CHANGE: Fields<"ChangeMessageRequest"> = { delayMs: "integer", priority: "integer" };
+export const REDRIVE: Fields<"RedriveRequest", "reason"> = { max: "integer", messageIds: "array", reason: "string" };
+export const QUEUE: Fields<"SetQueueRequest"> = {
+  maxLength: "integer",
+  maxDeliveries: "integer",
+  backoffMs: "integer",
+  maxBackoffMs: "integer",
+  onDeadLetter: "string",
+  deduplicate: "string",
+  deduplicationWindowMs: "integer",
+};
+export const SCHEDULE: Fields<"SetScheduleRequest"> = {
+  queue: "string",
+  message: "object",
+  cron: "string",
+  timeZone: "string",
+  everyMs: "integer",
+  missed: "string",
+};
+
+export const TAKE: Fields<"TakeRateLimitRequest"> = {
+  cost: "int64",
+  limit: "int64",
+  burst: "int64",
+  windowMs: "integer",
+  period: "string",
+  timeZone: "string",
+  waitMs: "number",
+};
+export const TAKE_ENTRY: Fields<"RateLimitToTake"> = { ...TAKE, name: "string" };
+export const TRANSACTION: Fields<"TransactionRequest"> = { if: "array", then: "array", else: "array" };

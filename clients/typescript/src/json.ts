@@ -1,0 +1,63 @@
+// JSON without silent data loss. Node.js 20 cannot parse or serialize 64-bit integers, so they pass through the built-in
+// functions as strings with a random prefix.
+
+import { typeName } from "./arguments.js";
+
+/** 128 random bits in hexadecimal. `crypto.randomUUID` is unavailable on pages that are not served over TLS. */
+export function randomId(): string {
+  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/** Like `JSON.parse`, but an integer outside the safe range of `number` becomes a `bigint`. */
+export function parseJson(text: string): unknown {
+  if (!/\d{16}/.test(text)) {
+    return JSON.parse(text);
+  }
+
+  const prefix = randomId();
+  let inString = false;
+  const quoted = text.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
+    if (token === '"') {
+      inString = !inString;
+    }
+
+    const isLargeInteger = !inString && /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
+    return isLargeInteger ? `"${prefix}${token}"` : token;
+  });
+  return JSON.parse(quoted, (_, value) =>
+    typeof value === "string" && value.startsWith(prefix) ? BigInt(value.slice(prefix.length)) : value,
+  );
+}
+
+/** Like `JSON.stringify`, but supports `bigint`, and throws a `TypeError` for values that it would drop or turn into `null` or `{}`. */
+export function stringifyJson(data: unknown): string {
+  let prefix: string | undefined;
+  const text = JSON.stringify(data, (key, value) => {
+    if (typeof value === "bigint") {
+      prefix ??= randomId();
+      return `${prefix}${value}`;
+    }
+
+    const where = key ? ` in "${key}"` : "";
+    if (typeof value === "number" && !Number.isFinite(value)) {
+      throw new TypeError(`Cannot send ${value}${where} as JSON.`);
+    }
+
+    if (/^\[object (\w*Function|Symbol|Promise|Map|Set|ArrayBuffer|Blob|AbortSignal)\]$/.test(Object.prototype.toString.call(value))) {
+      throw new TypeError(`Cannot send a value of type ${typeName(value)}${where} as JSON.`);
+    }
+
+    return value;
+  });
+  return prefix ? text.replace(new RegExp(`"${prefix}(-?\\d+)"`, "g"), "$1") : text;
+}
+
+/** Keeps a secret field readable, but hides it from `console.log`, `JSON.stringify` and object spread. */
+export function hideField<T extends object>(object: T, field: string): T {
+  if (field in object) {
+    const value = (object as Record<string, unknown>)[field];
+    Object.defineProperty(object, field, { get: () => value, enumerable: false });
+  }
+
+  return object;
+}

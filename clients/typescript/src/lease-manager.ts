@@ -1,0 +1,238 @@
+import { checkCompleted, checkDuration } from "./arguments.js";
+import { now } from "./clock.js";
+import { LeaseLost, type Schemas } from "./errors.js";
+import { type Grant, Lease, type LeaseOperations } from "./lease.js";
+import { clientProblem, toError } from "./problems.js";
+import { type Renewal, Renewer } from "./renewer.js";
+import { readJson, type Request, type Response } from "./request.js";
+import type { Requester } from "./requester.js";
+import { RevocationListener } from "./revocation-listener.js";
+
+const MAX_LEASES_PER_REQUEST = 1000;
+const DEFAULT_TTL_MS = 30_000;
+
+/** The options common to all calls that grant a lease. */
+export interface LeaseOptions {
+  /** How long to wait for the resource. Default: 0. With `Infinity`, the call waits and retries through outages until `signal` is aborted. */
+  waitMs?: number;
+  /** How long before its expiry the lease counts as lost, so that the work has time to stop. Default: a fifth of `ttlMs`. */
+  marginMs?: number;
+  /** Cancels the wait. A lease that is granted at the same moment is released. It has no effect once the call has returned. */
+  signal?: AbortSignal | undefined;
+}
+
+type AcquireOptions = LeaseOptions & { ttlMs?: number | null | undefined };
+
+export type WaitedGrant = Grant & { waitedMs: number };
+
+/** Acquires, renews and releases the leases of one client. */
+export class LeaseManager implements LeaseOperations {
+  readonly #requester: Requester;
+  readonly #renewer: Renewer;
+  /** The acquisitions and releases in flight, which `close` waits for. */
+  readonly #pending = new Set<Promise<unknown>>();
+
+  constructor(requester: Requester) {
+    this.#requester = requester;
+    this.#renewer = new Renewer(
+      MAX_LEASES_PER_REQUEST,
+      async (leaseIds) => readRenewal(await requester.sendOnce(renewRequest(leaseIds))),
+      () => requester.failOver(),
+    );
+    const revocations = new RevocationListener(requester, this.#renewer);
+    this.#renewer.onChange = () => revocations.update();
+  }
+
+  /** Requests a lease, and renews it until it is released. Options other than those of `LeaseOptions` are sent as the request body. */
+  async acquire<G extends WaitedGrant>(path: string, options: AcquireOptions): Promise<Lease<G>> {
+    const { lease } = await this.request<G>(path, options);
+    if (!lease) {
+      throw toError(clientProblem("http-200", "The response contains no lease. Check the URL and any proxy in between.", 200));
+    }
+
+    return lease;
+  }
+
+  /** Like `acquire`, for a request that the service may satisfy without granting a lease. */
+  async request<G extends WaitedGrant>(path: string, options: AcquireOptions): Promise<{ reply: G; lease?: Lease<G> }> {
+    const { marginMs, ttlMs } = options;
+    if (marginMs !== undefined && checkDuration("marginMs", marginMs) >= ((ttlMs ?? DEFAULT_TTL_MS) * 2) / 3) {
+      throw new RangeError(
+        `marginMs is ${marginMs}, so the lease would be lost before its first renewal. Use less than two thirds of ttlMs.`,
+      );
+    }
+
+    const { signal, dispose } = this.#requester.cancellation(options.signal);
+    try {
+      return await this.track(this.#request<G>(path, { ...options, signal }));
+    } finally {
+      dispose();
+    }
+  }
+
+  /** Runs `work` and then releases the lease. Throws `LeaseLost` if the work succeeded but the lease was lost in the meantime. */
+  async run<L extends Lease, T>(lease: L, work: (lease: L) => Promise<T> | T): Promise<T> {
+    let result: T;
+    try {
+      result = checkCompleted("The callback", await work(lease));
+    } finally {
+      await lease.release();
+    }
+
+    if (lease.wasLost) {
+      lease.check();
+    }
+
+    return result;
+  }
+
+  /** Sends a request on behalf of a lease's holder. @throws LeaseLost */
+  async sendAsHolder(lease: Lease, request: Request & { body: object }): Promise<Response> {
+    try {
+      return await this.#requester.send({ method: "POST", ...request, body: { ...request.body, leaseId: lease.leaseId } });
+    } catch (error) {
+      if (error instanceof LeaseLost) {
+        lease.markLost();
+        this.#renewer.remove(lease);
+      }
+
+      throw error;
+    }
+  }
+
+  find(leaseId: string): Lease | undefined {
+    return this.#renewer.leases.find((lease) => lease.leaseId === leaseId);
+  }
+
+  /** Stops renewing a lease that another successful request of its holder has released. */
+  forget(lease: Lease): void {
+    lease.confirmReleased();
+    this.#renewer.remove(lease);
+  }
+
+  async renew(lease: Lease): Promise<void> {
+    const response = await this.#requester.send({ ...renewRequest([lease.leaseId]), signal: lease.signal });
+    this.#renewer.apply([lease], readRenewal(response));
+  }
+
+  release(lease: Lease, remainingMs: number): Promise<boolean> {
+    this.#renewer.remove(lease);
+    return this.track(this.#release(lease.leaseId, remainingMs));
+  }
+
+  /** Makes `close` wait for a task. */
+  track<T>(task: Promise<T>): Promise<T> {
+    const tracked = task.finally(() => this.#pending.delete(tracked));
+    this.#pending.add(tracked);
+    return tracked;
+  }
+
+  /** Releases all leases. Their signals are aborted first, because work may still be running under them. */
+  async close(): Promise<void> {
+    for (const lease of this.#renewer.leases) {
+      const { remainingMs } = lease;
+      lease.markLost();
+      void this.release(lease, remainingMs);
+    }
+
+    while (this.#pending.size > 0) {
+      await Promise.allSettled(this.#pending);
+    }
+  }
+
+  async #request<G extends WaitedGrant>(path: string, options: LeaseOptions): Promise<{ reply: G; lease?: Lease<G> }> {
+    const { waitMs, marginMs, signal, ...body } = options;
+    const waitEnd = now() + checkDuration("waitMs", waitMs ?? 0);
+    const reopenPath = "minHoldMs" in body && body.minHoldMs ? path.replace(/acquire$/, "release") : undefined;
+    const onAbandoned = (replay: () => Promise<Response>) => void this.track(this.#releaseAbandoned(replay, reopenPath));
+    for (let remainingMs = waitMs; ; remainingMs = waitMs && Math.max(0, waitEnd - now())) {
+      try {
+        const response = await this.#requester.send({ method: "POST", path, body, waitMs: remainingMs, signal, onAbandoned });
+        const reply = readJson<G>(response);
+        if (!reply?.leaseId) {
+          return { reply };
+        }
+
+        const lease = new Lease(reply, marginMs ?? reply.ttlMs / 5, response.sentAt + reply.waitedMs + reply.ttlMs, this);
+        if (lease.isHeld && !signal?.aborted) {
+          this.#renewer.add(lease);
+          return { reply, lease };
+        }
+
+        // The caller has cancelled, or the response took so long that the lease has almost expired.
+        lease.markReleased();
+        await this.#releaseUnused(reply.leaseId, reply.ttlMs, reopenPath);
+        signal?.throwIfAborted();
+      } catch (error) {
+        // A retry gets LeaseLost if an earlier attempt was granted a lease that has expired since.
+        if (!(error instanceof LeaseLost)) {
+          throw error;
+        }
+      }
+
+      if (now() > waitEnd + this.#requester.retryTimeoutMs) {
+        throw toError(clientProblem("unreachable", "Every lease had almost expired when its response arrived. Use a longer ttlMs."));
+      }
+    }
+  }
+
+  /** Releases a lease that may have been granted after the caller stopped waiting. */
+  async #releaseAbandoned(replay: () => Promise<Response>, reopenPath: string | undefined): Promise<void> {
+    try {
+      const { leaseId, ttlMs } = readJson<Partial<Grant>>(await replay());
+      if (leaseId && ttlMs) {
+        await this.#releaseUnused(leaseId, ttlMs, reopenPath);
+      }
+    } catch {
+      // Nothing was granted, or the service is unavailable and the lease will expire.
+    }
+  }
+
+  /**
+   * Releases a lease that the application never received. `reopenPath` is given for a lock with a minimum hold time, which a plain release
+   * would leave in force.
+   */
+  async #releaseUnused(leaseId: string, ttlMs: number, reopenPath: string | undefined): Promise<void> {
+    if (reopenPath === undefined) {
+      await this.#release(leaseId, ttlMs);
+      return;
+    }
+
+    try {
+      await this.#requester.send({ method: "POST", path: reopenPath, body: { leaseId, reopen: true }, signal: AbortSignal.timeout(ttlMs) });
+    } catch {
+      // The lease has already ended, or the service is unavailable and the lease will expire.
+    }
+  }
+
+  async #release(leaseId: string, remainingMs: number): Promise<boolean> {
+    if (remainingMs <= 0) {
+      return true;
+    }
+
+    try {
+      const response = await this.#requester.send({
+        method: "POST",
+        path: "/v1/leases/release",
+        body: { leaseIds: [leaseId] },
+        signal: AbortSignal.timeout(Math.ceil(remainingMs)),
+        idempotent: true,
+        retryTooManyRequests: true,
+      });
+      // A retry also reports the lease as lost if the first attempt released it.
+      return response.mayBeDuplicate || !readJson<Schemas["ReleaseLeasesReply"]>(response).lost.includes(leaseId);
+    } catch {
+      // The lease will expire. The holder's work is complete, so this is not an error.
+      return true;
+    }
+  }
+}
+
+function renewRequest(leaseIds: string[]): Request {
+  return { method: "POST", path: "/v1/leases/renew", body: { leaseIds }, idempotent: true };
+}
+
+function readRenewal(response: Response): Renewal {
+  const { renewed } = readJson<Schemas["RenewLeasesReply"]>(response);
+  return { sentAt: response.sentAt, ttls: new Map(renewed.map((lease) => [lease.leaseId, lease.ttlMs])) };
+}

@@ -1,0 +1,103 @@
+import http from "node:http";
+import https from "node:https";
+import { BlockList, isIP, type Socket } from "node:net";
+import { HttpProxyAgent } from "http-proxy-agent";
+import { HttpsProxyAgent } from "https-proxy-agent";
+import { getProxyForUrl } from "proxy-from-env";
+import { onAbort } from "./clock.js";
+import { type Attempt, type HttpRequest, type HttpResponse, MIN_UPLOAD_BYTES_PER_MS, type Transport } from "./transport.js";
+
+const CHUNK_BYTES = 64 * 1024;
+
+/** A write completes when the data is in the socket buffer, not when it has arrived. This is the longest wait for buffers to drain. */
+const MAX_DRAIN_MS = 15_000;
+
+const localAddresses = new BlockList();
+localAddresses.addSubnet("127.0.0.0", 8);
+localAddresses.addAddress("0.0.0.0");
+localAddresses.addSubnet("::", 127, "ipv6");
+
+/** A transport with its own connection pools. It honors `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`, except for loopback addresses. */
+export function createNodeTransport(): Transport {
+  const agents = new Map<string, http.Agent>();
+  return (request, attempt) => {
+    const url = new URL(request.url);
+    const agent = agents.get(url.origin) ?? createAgent(url);
+    agents.set(url.origin, agent);
+    return send(url, agent, request, attempt);
+  };
+}
+
+function createAgent(url: URL): http.Agent {
+  const options = { keepAlive: true };
+  const proxy = isLoopback(url.hostname) ? "" : getProxyForUrl(url.origin);
+  if (url.protocol === "https:") {
+    return proxy ? new HttpsProxyAgent(proxy, options) : new https.Agent(options);
+  }
+
+  return proxy ? new HttpProxyAgent(proxy, options) : new http.Agent(options);
+}
+
+function isLoopback(hostname: string): boolean {
+  const address = hostname.replace(/^\[|\]$/g, "");
+  const family = isIP(address);
+  return family === 0 ? /(^|\.)localhost\.?$/.test(hostname) : localAddresses.check(address, family === 6 ? "ipv6" : "ipv4");
+}
+
+function send(
+  url: URL,
+  agent: http.Agent,
+  { method, headers, body = new Uint8Array() }: HttpRequest,
+  attempt: Attempt,
+): Promise<HttpResponse> {
+  return new Promise((resolve, reject) => {
+    attempt.signal.throwIfAborted();
+    const length = method === "GET" ? {} : { "Content-Length": body.length };
+    const request = (url.protocol === "https:" ? https : http).request(url, { method, agent, headers: { ...headers, ...length } });
+    const drainMs = Math.min(body.length / MIN_UPLOAD_BYTES_PER_MS, MAX_DRAIN_MS);
+    let response: http.IncomingMessage | undefined;
+
+    const fail = (error: unknown) => {
+      reject(error);
+      // After a complete exchange, the connection is back in the pool and may be serving another request.
+      if (!response?.readableEnded || !request.writableEnded) {
+        request.destroy();
+      }
+    };
+
+    // The body is written in chunks so that each completed write restarts the inactivity timer.
+    const writeFrom = (position: number) => {
+      if (response || request.destroyed) {
+        return;
+      }
+
+      attempt.sending(drainMs);
+      const end = position + CHUNK_BYTES;
+      if (end >= body.length) {
+        request.end(body.subarray(position));
+      } else {
+        request.write(body.subarray(position, end), (error) => error ?? writeFrom(end));
+      }
+    };
+
+    onAbort(attempt.signal, fail);
+    request.on("error", fail);
+    request.once("proxyConnect", ({ statusCode }: { statusCode: number }) => {
+      if (statusCode !== 200) {
+        fail(new Error(`the proxy rejected the tunnel with status ${statusCode}`));
+      }
+    });
+    // Nothing is written before the connection is established, so a failure up to that point cannot have changed anything.
+    request.once("socket", (socket: Socket & { secureConnecting?: boolean }) => {
+      if (socket.secureConnecting || socket.connecting) {
+        socket.once(socket.secureConnecting ? "secureConnect" : "connect", () => writeFrom(0));
+      } else {
+        writeFrom(0);
+      }
+    });
+    request.once("response", (incoming) => {
+      response = incoming;
+      resolve({ status: incoming.statusCode!, header: (name) => incoming.headers[name.toLowerCase()]?.toString(), body: incoming });
+    });
+  });
+}

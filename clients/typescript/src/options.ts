@@ -1,0 +1,79 @@
+import { checkCallback, checkDuration, checkOptions, checkString } from "./arguments.js";
+import { defaultOwner, environmentVariable } from "./environment.js";
+
+/** Receives the client's warnings. `console` and most logging libraries fit. */
+export interface Logger {
+  warn(message: string): void;
+}
+
+/** The settings of a `Client`. All are optional. */
+export interface ClientOptions {
+  /**
+   * The base URL of the service, which may include a path. With several URLs, the client fails over to the next one after an error.
+   * Default: `LOCKSERVICE_URL`, or else `http://127.0.0.1:8080`.
+   */
+  url?: string | URL | readonly (string | URL)[] | undefined;
+  /** An API key or bearer token. Default: `LOCKSERVICE_KEY`. */
+  key?: string | undefined;
+  /** How long a call is retried while the service is unavailable. A call with a longer `waitMs` is retried for that long. Default: 30,000. */
+  retryTimeoutMs?: number;
+  /** How long an attempt may go without sending or receiving data, in addition to its `waitMs`. Default: 5,000. */
+  attemptTimeoutMs?: number;
+  /** Whether calls without a `waitMs` also retry status 429 after `Retry-After`. Waiting calls always do. Default: false. */
+  retryTooManyRequests?: boolean;
+  /** The name that others see as the holder of a lock, as a candidate or as a group member. Default: `host:pid`. */
+  owner?: string | undefined;
+  /** Receives warnings about outages, failed handlers and lost leadership. Default: `console`. */
+  logger?: Logger;
+  /** Replaces the HTTP transport, for example in tests. Proxy support is then up to this function. */
+  fetch?: typeof fetch;
+}
+
+const OPTION_NAMES = ["url", "key", "retryTimeoutMs", "attemptTimeoutMs", "retryTooManyRequests", "owner", "logger", "fetch"];
+
+export type Settings = ReturnType<typeof resolveOptions>;
+
+/** Validates the argument of the `Client` constructor and fills in the defaults. */
+export function resolveOptions(argument: ClientOptions | ClientOptions["url"]) {
+  const isUrl = typeof argument === "string" || argument instanceof URL || Array.isArray(argument);
+  const options: ClientOptions = isUrl ? { url: argument } : checkOptions(argument as ClientOptions, OPTION_NAMES);
+  const urls = [options.url ?? environmentVariable("LOCKSERVICE_URL") ?? "http://127.0.0.1:8080"].flat().map(parseBaseUrl);
+  if (urls.length === 0) {
+    throw new TypeError("url must contain at least one URL.");
+  }
+
+  const key = checkString("key", options.key ?? environmentVariable("LOCKSERVICE_KEY") ?? "").trim();
+  if (/[^ -~]/.test(key)) {
+    throw new TypeError("key must consist of printable ASCII characters.");
+  }
+
+  const logger = options.logger ?? console;
+  checkCallback("logger.warn", logger.warn);
+  if (options.fetch !== undefined) {
+    checkCallback("fetch", options.fetch);
+  }
+
+  return {
+    urls,
+    key,
+    logger,
+    fetch: options.fetch,
+    owner: checkString("owner", options.owner ?? defaultOwner()),
+    retryTimeoutMs: checkDuration("retryTimeoutMs", options.retryTimeoutMs ?? 30_000),
+    attemptTimeoutMs: checkDuration("attemptTimeoutMs", options.attemptTimeoutMs ?? 5_000, 1),
+    retryTooManyRequests: options.retryTooManyRequests ?? false,
+  };
+}
+
+function parseBaseUrl(url: string | URL): string {
+  const text = url instanceof URL ? url.href : checkString("url", url);
+  if (/^([a-z]+:\/\/)?[^/]*@|[?#]/i.test(text)) {
+    throw new TypeError("url must not contain credentials, a query or a fragment. Pass an API key in the option key.");
+  }
+
+  if (!/^https?:\/\//i.test(text)) {
+    throw new TypeError(`url must start with http:// or https://, but got "${text}".`);
+  }
+
+  return new URL(text).href.replace(/\/+$/, "");
+}

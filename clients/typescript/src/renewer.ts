@@ -1,0 +1,117 @@
+import { now } from "./clock.js";
+import type { Lease } from "./lease.js";
+
+/** The result of one renewal request. `ttls` maps each renewed lease id to its TTL from `sentAt`. Missing leases are lost. */
+export interface Renewal {
+  sentAt: number;
+  ttls: Map<string, number>;
+}
+
+/**
+ * Renews leases in batches after a third of their TTL. A hung request does not delay the next one: a renewal is resent every twelfth of
+ * the TTL until it succeeds, and goes to the next instance if an earlier request is still in flight.
+ */
+export class Renewer {
+  readonly #dueTimes = new Map<Lease, number>();
+  readonly #batchSize: number;
+  readonly #renew: (leaseIds: string[]) => Promise<Renewal>;
+  readonly #failOver: () => void;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #inFlight = 0;
+
+  /** Called when a lease was added or removed. */
+  onChange: (() => void) | undefined;
+
+  constructor(batchSize: number, renew: (leaseIds: string[]) => Promise<Renewal>, failOver: () => void) {
+    this.#batchSize = batchSize;
+    this.#renew = renew;
+    this.#failOver = failOver;
+  }
+
+  get leases(): Lease[] {
+    return [...this.#dueTimes.keys()];
+  }
+
+  add(lease: Lease): void {
+    this.#dueTimes.set(lease, now() + lease.remainingMs - (lease.ttlMs * 2) / 3);
+    this.#schedule();
+    this.onChange?.();
+  }
+
+  remove(lease: Lease): void {
+    this.#dueTimes.delete(lease);
+    this.#schedule();
+    this.onChange?.();
+  }
+
+  /** Renews the matching leases at once, to find out whether they were revoked. */
+  renewNow(matches: (lease: Lease) => boolean): void {
+    for (const lease of this.leases.filter(matches)) {
+      this.#dueTimes.set(lease, now());
+    }
+
+    this.#sendDue();
+  }
+
+  /** Records the result of a renewal request for these leases. */
+  apply(leases: Lease[], { sentAt, ttls }: Renewal): void {
+    // A lease that was released while the request was in flight is no longer in the map.
+    for (const lease of leases.filter((lease) => this.#dueTimes.has(lease))) {
+      const ttlMs = ttls.get(lease.leaseId);
+      if (ttlMs === undefined) {
+        lease.markLost();
+        this.remove(lease);
+      } else {
+        lease.extend(sentAt + ttlMs);
+        this.#dueTimes.set(lease, sentAt + ttlMs / 3);
+      }
+    }
+
+    this.#schedule();
+  }
+
+  #sendDue(): void {
+    for (const lease of this.leases.filter((lease) => !lease.isHeld)) {
+      this.remove(lease);
+    }
+
+    const time = now();
+    const entries = [...this.#dueTimes];
+    if (entries.some(([, dueAt]) => dueAt <= time)) {
+      // Include the leases that are due soon, so that they share one request from now on.
+      const due = entries.filter(([lease, dueAt]) => dueAt - time <= lease.ttlMs / 6).map(([lease]) => lease);
+      for (const lease of due) {
+        this.#dueTimes.set(lease, time + lease.ttlMs / 12);
+      }
+
+      if (this.#inFlight > 0) {
+        this.#failOver();
+      }
+
+      for (let start = 0; start < due.length; start += this.#batchSize) {
+        void this.#send(due.slice(start, start + this.#batchSize));
+      }
+    }
+
+    this.#schedule();
+  }
+
+  async #send(leases: Lease[]): Promise<void> {
+    this.#inFlight++;
+    try {
+      this.apply(leases, await this.#renew(leases.map((lease) => lease.leaseId)));
+    } catch {
+      // The next attempt is already scheduled. If none succeeds, the lease notifies its holder through its signal.
+    } finally {
+      this.#inFlight--;
+    }
+  }
+
+  #schedule(): void {
+    clearTimeout(this.#timer);
+    if (this.#dueTimes.size > 0) {
+      const earliest = [...this.#dueTimes.values()].reduce((a, b) => Math.min(a, b));
+      this.#timer = setTimeout(() => this.#sendDue(), Math.max(1, earliest - now()));
+    }
+  }
+}

@@ -1,0 +1,96 @@
+import { checkOptions, checkString } from "./arguments.js";
+import type { Schemas } from "./errors.js";
+import { parseJson } from "./json.js";
+import { clientProblem, toError } from "./problems.js";
+
+/** One API call, which may be sent several times. */
+export interface Request {
+  method?: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
+  /** The path below the base URL, starting with `/v1`. */
+  path: string;
+  query?: Record<string, string | number | bigint | boolean | undefined>;
+  /** Sent as JSON, unless it is a `Uint8Array`. */
+  body?: unknown;
+  headers?: Record<string, string>;
+  /** How long the service may delay its response; may be `Infinity`. It is added to the body, or to the query of a GET. */
+  waitMs?: number | null | undefined;
+  /** Puts `waitMs` into the body, where that is not a top-level field. */
+  bodyWithWait?: (waitMs: number) => unknown;
+  signal?: AbortSignal | undefined;
+  /** Set for writes that are safe to apply twice. They need no idempotency key, which saves the service a record. */
+  idempotent?: boolean;
+  /** Retry status 429 even though the request does not wait. */
+  retryTooManyRequests?: boolean;
+  /** Retry transient failures until the signal is aborted, regardless of `waitMs` and the retry timeout. */
+  retryForever?: boolean;
+  /** Recognizes a successful response that only means "nothing yet", so that a long wait continues. */
+  isEmpty?: (response: Response) => boolean;
+  /**
+   * Called if the caller cancels a request that may have been applied. `replay` resends the request with the same idempotency
+   * key and without waiting, so its response reveals what was granted.
+   */
+  onAbandoned?: (replay: () => Promise<Response>) => void;
+}
+
+export interface Response {
+  /** When the successful attempt was sent, on the clock of `now()`. Leases are counted from this time. */
+  sentAt: number;
+  /** 0 if there was no response. */
+  status: number;
+  header(name: string): string | undefined;
+  body: Uint8Array;
+  /** Present if the attempt failed. */
+  problem?: Schemas["Problem"];
+  /** Whether an earlier attempt may also have been applied. */
+  mayBeDuplicate?: boolean;
+}
+
+/** Makes a write conditional. If the condition does not hold, the call throws `PreconditionFailed` and changes nothing. */
+export interface Conditions {
+  /** Write only if the current value has this `etag`. `*` matches any existing value. */
+  ifMatch?: string;
+  /** With `*`, write only if there is no value yet. */
+  ifNoneMatch?: "*";
+}
+
+export function conditionHeaders(conditions: Conditions): Record<string, string> {
+  const { ifMatch, ifNoneMatch } = checkOptions(conditions, ["ifMatch", "ifNoneMatch"]);
+  return {
+    ...(ifMatch !== undefined && { "If-Match": checkString("ifMatch", ifMatch) }),
+    ...(ifNoneMatch !== undefined && { "If-None-Match": checkString("ifNoneMatch", ifNoneMatch) }),
+  };
+}
+
+/** The path of a resource or of one of its operations, such as `/v1/locks/report/acquire`. */
+export function resourcePath(kind: string, name: string, operation?: string): string {
+  return `/v1/${kind}/${pathSegment("name", name)}${operation ? `/${operation}` : ""}`;
+}
+
+export function pathSegment(parameter: string, value: string): string {
+  // URL normalization would turn these into a different path.
+  if (["", ".", ".."].includes(checkString(parameter, value))) {
+    throw new TypeError(`"${value}" is not a valid ${parameter}.`);
+  }
+
+  return encodeURIComponent(value);
+}
+
+export function queryString(query: Request["query"] = {}): string {
+  const parameters = new URLSearchParams();
+  for (const [name, value] of Object.entries(query)) {
+    if (value !== undefined) {
+      parameters.set(name, typeof value === "object" || typeof value === "function" ? checkString(name, value) : String(value));
+    }
+  }
+
+  const text = parameters.toString();
+  return text && `?${text}`;
+}
+
+export function readJson<T>({ status, body }: Response): T {
+  try {
+    return (body.length === 0 ? undefined : parseJson(new TextDecoder().decode(body))) as T;
+  } catch {
+    throw toError(clientProblem(`http-${status}`, "The response is not JSON. Check the URL and any proxy in between.", status));
+  }
+}

@@ -1,0 +1,50 @@
+import { sleep } from "./clock.js";
+import { watchEvents } from "./events.js";
+import type { Renewer } from "./renewer.js";
+import type { Requester } from "./requester.js";
+
+/** Wait this long before opening the stream, so that short-lived leases never pay for it. */
+const OPEN_DELAY_MS = 1_000;
+
+/** How long to wait before trying again after the service rejected the stream. */
+const REJECTED_DELAY_MS = 300_000;
+
+/**
+ * Listens for revoked leases, which their holders would otherwise notice only at the next renewal. An event does not end a lease by
+ * itself: it triggers a renewal, whose response decides.
+ */
+export class RevocationListener {
+  readonly #requester: Requester;
+  readonly #renewer: Renewer;
+  #stop: AbortController | undefined;
+
+  constructor(requester: Requester, renewer: Renewer) {
+    this.#requester = requester;
+    this.#renewer = renewer;
+  }
+
+  /** Listens only while a lease is held, because an open stream would keep the process from exiting. */
+  update(): void {
+    if (this.#renewer.leases.length === 0) {
+      this.#stop?.abort();
+      this.#stop = undefined;
+    } else if (!this.#stop) {
+      this.#stop = new AbortController();
+      void this.#listen(this.#stop.signal);
+    }
+  }
+
+  async #listen(signal: AbortSignal): Promise<void> {
+    for (let delayMs = OPEN_DELAY_MS; !signal.aborted; delayMs = REJECTED_DELAY_MS) {
+      try {
+        await sleep(delayMs, signal);
+        for await (const { data } of watchEvents<null>(this.#requester, "/v1/leases/revoked", signal)) {
+          const token = (data as { fencingToken?: number } | null)?.fencingToken;
+          this.#renewer.renewNow((lease) => token === undefined || lease.fencingToken === token);
+        }
+      } catch {
+        // No lease is held any longer, or the service rejected the stream. Regular renewals still detect a revocation.
+      }
+    }
+  }
+}

@@ -1,0 +1,29 @@
+import { checkExactIntegers, type Int64 } from "./arguments.js";
+import type { Schemas } from "./errors.js";
+import { checkFields, TRANSACTION } from "./fields.js";
+import type { LeaseManager } from "./lease-manager.js";
+import type { Requester } from "./requester.js";
+
+type WithBigInt<T> = T extends number ? Int64 : T extends object ? { [K in keyof T]: WithBigInt<T[K]> } : T;
+
+/** The conditions and operations of a transaction, as in the HTTP API. Integer fields also accept a `bigint`. */
+export type Transaction = WithBigInt<Schemas["TransactionRequest"]>;
+
+/** @internal */
+export async function transact(requester: Requester, leases: LeaseManager, transaction: Transaction): Promise<Schemas["TransactionReply"]> {
+  checkFields(transaction, TRANSACTION).if?.forEach(checkExactIntegers);
+  for (const { increment, setCounter, pass } of [...(transaction.then ?? []), ...(transaction.else ?? [])]) {
+    checkExactIntegers({ ...increment, ...setCounter, ...pass });
+  }
+
+  const releasedBy = (operations: Transaction["else"]) =>
+    (operations ?? []).flatMap(({ release }) => (release && leases.find(release.leaseId)) ?? []);
+  const releasedByThen = releasedBy(transaction.then);
+  const releasedByElse = releasedBy(transaction.else);
+  const reply = await requester.json<Schemas["TransactionReply"]>({ method: "POST", path: "/v1/transactions", body: transaction });
+  for (const lease of reply.succeeded ? releasedByThen : releasedByElse) {
+    leases.forget(lease);
+  }
+
+  return reply;
+}

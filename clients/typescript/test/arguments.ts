@@ -1,0 +1,87 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Client } from "lockservice";
+import { granted, script } from "./fakes.js";
+
+/** Mistakes that the compiler cannot catch in JavaScript. */
+export function testArguments(): void {
+  const callback = async () => {};
+  const typeErrors: ((client: any) => unknown)[] = [
+    (client) => client.lock("x", callback),
+    (client) => client.lock("x", {}, callback),
+    (client) => client.lock("x", 5_000),
+    (client) => client.lock("x", { waitMs: "5s" }),
+    (client) => client.lock("x", { ttl: 5 }),
+    (client) => client.lock("x", { ttlMs: "3000" }),
+    (client) => client.locks.acquireAll([{ name: "a", shared: true }]),
+    (client) => client.semaphores.acquire("x", { limit: "5" }),
+    (client) => client.runWhileLeader("x", callback, { ttl: 5 }),
+    (client) => client.groups.join("x", { ttl: 5 }),
+    (client) => client.once.get("x", callback, { ttlMs: "5" }),
+    (client) => client.counters.increment("x", { by: "5" }),
+    (client) => client.queues.enqueue("x", 1, { delay: 5 }),
+    (client) => client.queues.set("x", { backoff: 5 }),
+    (client) => client.queues.consume("x", callback, { leaseMs: "5" }),
+    (client) => client.schedules.set("x", { queue: "q", message: { body: 1 }, every: 5 }),
+    (client) => client.rateLimits.take("x", { limit: 1, window: 5 }),
+    (client) => client.lock("x", new AbortController().signal),
+    (client) => client.lock("x", { signal: new AbortController() }),
+    (client) => client.lock(undefined),
+    (client) => client.lock({ name: "x" }),
+    (client) => client.locks.acquireAll("ab"),
+    (client) => client.locks.acquireAll(["a", undefined]),
+    (client) => client.locks.reopen("x"),
+    (client) => client.withLock("x", {}, callback),
+    (client) => client.withLock("x", async function* () {}),
+    (client) => client.runWhileLeader("x"),
+    (client) => client.semaphores.acquire("x", callback),
+    (client) => client.elections.campaign("x", callback),
+    (client) => client.groups.join("x", callback),
+    (client) => client.groups.remove("x"),
+    (client) => client.once.get("x", 42),
+    (client) => client.counters.increment("x", "5"),
+    (client) => client.counters.increment("x", Number.NaN),
+    (client) => client.counters.set("x", 1, { etag: "1" }),
+    (client) => client.counters.list({ prefix: "x" }),
+    (client) => client.queues.enqueue("x"),
+    (client) => client.queues.enqueue("x", Promise.resolve(1)),
+    (client) => client.queues.enqueue("x", { ids: new Set([1]) }),
+    (client) => client.queues.consume("x"),
+    (client) => client.queues.consume("x", async function* () {}),
+    (client) => client.queues.consume("x", callback, { retryDelay: 1 }),
+    (client) => client.queues.message("x", undefined),
+    (client) => client.config.put("x"),
+    (client) => client.config.watch("x", callback).next(),
+    (client) => client.locks.watch("x", callback).next(),
+    () => new Client("localhost:8080"),
+    () => new Client("http://host?shard=a"),
+    () => new Client({ baseUrl: "http://host" } as any),
+    () => new (Client as any)("http://host", { key: "k" }),
+  ];
+  const rangeErrors: ((client: Client) => unknown)[] = [
+    (client) => client.lock("x", { waitMs: -1 }),
+    (client) => client.lock("x", { ttlMs: 1_500.5 }),
+    (client) => client.lock("x", { waitMs: Number.NaN }),
+    (client) => client.lock("x", { ttlMs: 1_000, marginMs: 1_000 }),
+    (client) => client.queues.consume("x", callback, { concurrency: 0 }),
+    (client) => client.counters.set("x", 2 ** 60),
+    (client) => client.counters.increment("x", { max: 2 ** 60 }),
+    (client) => client.counters.get("x", { atLeast: 2 ** 60 }),
+    (client) => client.fences.pass("x", 2 ** 60),
+    (client) => client.transaction({ then: [{ setCounter: { counter: "x", value: 2 ** 60 } }] }),
+  ];
+
+  for (const [type, mistakes] of [
+    [TypeError, typeErrors],
+    [RangeError, rangeErrors],
+  ] as const) {
+    for (const mistake of mistakes) {
+      test(`${String(mistake).replace(/^.*?=> /, "")} throws ${type.name} and sends nothing`, async () => {
+        const { fetch, requests } = script(granted);
+        await using client = new Client({ fetch });
+        await assert.rejects(async () => mistake(client), type);
+        assert.deepEqual(requests, []);
+      });
+    }
+  }
+}

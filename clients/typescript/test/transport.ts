@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { createServer } from "node:http";
+import { createServer as createTcpServer } from "node:net";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Client, OutcomeUnknown, Unavailable } from "lockservice";
+import { listen } from "./fakes.js";
+
+const COUNTED = '{"name":"n","value":1,"previous":0}';
+const MIB = 1024 * 1024;
+
+export function testTransport(): void {
+  const increment = (url: string, options = {}) => new Client({ url, retryTimeoutMs: 0, ...options }).counters.increment("n");
+
+  test("a write that was never sent is Unavailable", async (context) => {
+    await assert.rejects(increment("http://127.0.0.1:2"), Unavailable);
+    await assert.rejects(increment("http://127.0.0.1:2", { fetch }), Unavailable);
+    const closing = await listen(
+      context,
+      createTcpServer((socket) => socket.destroy()),
+    );
+    await assert.rejects(increment(`https://127.0.0.1:${closing}`), Unavailable);
+    const silent = await listen(context, createTcpServer());
+    await assert.rejects(increment(`https://127.0.0.1:${silent}`), Unavailable);
+  });
+
+  test("a write that was sent but got no response is OutcomeUnknown", async (context) => {
+    const port = await listen(
+      context,
+      createServer((request) => request.socket.destroy()),
+    );
+    await assert.rejects(increment(`http://127.0.0.1:${port}`, { retryTimeoutMs: 3_000 }), OutcomeUnknown);
+  });
+
+  test("a slow but steady download outlasts the attempt timeout", async (context) => {
+    const server = createServer(async (_, response) => {
+      for (let chunk = 0; chunk < 70; chunk++) {
+        response.write("x");
+        await sleep(100);
+      }
+
+      response.end();
+    });
+    const client = new Client(`http://127.0.0.1:${await listen(context, server)}`);
+    assert.equal((await client.config.get<Uint8Array>("n")).value.length, 70);
+  });
+
+  test("a 16 MiB upload at 20 Mbit/s outlasts the attempt timeout", async (context) => {
+    const server = createServer(async (request, response) => {
+      const start = performance.now();
+      let size = 0;
+      for await (const chunk of request) {
+        size += chunk.length;
+        await sleep(Math.max(0, start + size / 2_500 - performance.now()));
+      }
+
+      response.end(JSON.stringify({ size }));
+    });
+    const client = new Client(`http://127.0.0.1:${await listen(context, server)}`);
+    assert.equal((await client.config.put("n", new Uint8Array(16 * MIB))).size, 16 * MIB);
+  });
+
+  test("a download that stalls times out", async (context) => {
+    const port = await listen(
+      context,
+      createServer((_, response) => response.write("x")),
+    );
+    const client = new Client({ url: `http://127.0.0.1:${port}`, attemptTimeoutMs: 500, retryTimeoutMs: 0 });
+    await assert.rejects(client.config.get("n"), /timed out/);
+  });
+
+  test("a base URL may have a path, and may be given as the only argument", async (context) => {
+    const paths = new Set<string | undefined>();
+    const server = createServer((request, response) => {
+      paths.add(request.url);
+      response.end(COUNTED);
+    });
+    const url = `http://127.0.0.1:${await listen(context, server)}/shard-a`;
+    for (const argument of [url, `${url}/`, new URL(url), [url]]) {
+      await new Client(argument).counters.increment("n");
+    }
+
+    assert.deepEqual([...paths], ["/shard-a/v1/counters/n/increment"]);
+  });
+}
+
+/** These tests change the environment, so they cannot run concurrently with others. */
+export function testProxies(): void {
+  for (const casing of ["toLowerCase", "toUpperCase"] as const) {
+    test(`${"http_proxy, https_proxy and no_proxy"[casing]()} apply, except to loopback`, async (context) => {
+      const seen = new Set<string | undefined>();
+      const proxy = createServer((request, response) => {
+        seen.add(request.url);
+        response.end(COUNTED);
+      });
+      proxy.on("connect", (request, socket) => {
+        seen.add(`CONNECT ${request.url}`);
+        socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n");
+      });
+      const proxyUrl = `http://127.0.0.1:${await listen(context, proxy)}`;
+      const original = process.env;
+      context.after(() => (process.env = original));
+      // A label of more than 63 characters is rejected by the resolver without a DNS query.
+      const excluded = `${"x".repeat(64)}.invalid`;
+      process.env = { ["http_proxy"[casing]()]: proxyUrl, ["https_proxy"[casing]()]: proxyUrl, ["no_proxy"[casing]()]: excluded };
+      const increment = (url: string, retryTimeoutMs = 0) => new Client({ url, retryTimeoutMs }).counters.increment("n");
+
+      await increment("http://locks.invalid", 30_000);
+      await assert.rejects(increment("https://locks.invalid", 1_000), Unavailable);
+      for (const host of [excluded, "localhost", "127.0.0.2", "[::1]", "[::ffff:127.0.0.1]"]) {
+        await assert.rejects(increment(`http://${host}:2`), Unavailable);
+      }
+
+      assert.deepEqual([...seen], ["http://locks.invalid/v1/counters/n/increment", "CONNECT locks.invalid:443"]);
+    });
+  }
+}

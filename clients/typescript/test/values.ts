@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { inspect } from "node:util";
+import { Client, LeaseLost } from "lockservice";
+import type { Service } from "./service.js";
+
+export function testValues({ url }: Service): void {
+  const client = new Client({ url });
+  const large = 1_800_000_000_000_000_001n;
+
+  test("counter values beyond 2^53 are exact", async () => {
+    await client.counters.set("large", large);
+    for (const step of [1n, 2n, 3n, 4n]) {
+      assert.deepEqual(await client.counters.increment("large"), { name: "large", value: large + step, previous: large + step - 1n });
+    }
+
+    assert.equal((await client.counters.increment("large", -4)).value, large);
+    assert.equal((await client.counters.get("large", { atLeast: large, atMost: large })).value, large);
+    assert.equal((await client.counters.list("large")[Symbol.asyncIterator]().next()).value?.value, large);
+    const { results } = await client.transaction({
+      if: [{ counter: "large", equals: large }],
+      then: [{ increment: { counter: "large" } }],
+    });
+    assert.equal((results[0] as { value: bigint }).value, large + 1n);
+  });
+
+  test("large integers in messages, configuration and fences are exact", async () => {
+    const body = { id: large, negative: -large, small: 7, fraction: 0.1234567890123456, text: `\\" ${large} \\` };
+    await client.queues.enqueue("large", body);
+    assert.deepEqual((await client.queues.dequeue("large", { waitMs: 60_000 }))[0]?.body, body);
+    await client.config.put("large", body);
+    assert.deepEqual((await client.config.get("large")).value, body);
+    assert.equal((await client.fences.pass("large", large)).highest, large);
+  });
+
+  test("lease ids, delivery ids and API keys do not appear when objects are logged", async () => {
+    const lease = await client.lock("secret");
+    await client.queues.enqueue("secret", 1);
+    const [message] = await client.queues.dequeue("secret", { waitMs: 60_000 });
+    await client.queues.ack("secret", [message!.leaseId]);
+    const error = await client.queues.ack("secret", [message!.leaseId]).catch((error: unknown) => error);
+    assert(error instanceof LeaseLost);
+    const objects = [lease, lease.grant, { ...lease }, message, error, new Client({ key: "secret-key" })];
+    const logged = inspect(objects, { depth: null, showHidden: true }) + JSON.stringify(objects);
+    for (const secret of [lease.leaseId, message!.leaseId, "secret-key"]) {
+      assert(!logged.includes(secret), logged);
+    }
+
+    await lease.release();
+    for (const options of [{ key: "secret\nkey" }, { url: "http://user:secret@host" }]) {
+      assert.throws(
+        () => new Client(options),
+        (error) => error instanceof TypeError && !inspect(error).includes("secret"),
+      );
+    }
+  });
+}
