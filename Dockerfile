@@ -1,22 +1,21 @@
 # syntax=docker/dockerfile:1
 
-# Built in the repository: docker build -t lockservice .
-# The compiler runs on the builder's own platform, and the last stage runs nothing. So an image for another platform needs no emulator.
+# Build from the repository root: docker build -t lockservice .
+# The SDK cross-compiles on the build machine's platform and the final stage runs no commands, so multi-platform builds need no emulator.
 FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 ARG TARGETARCH
 WORKDIR /source
-# .dockerignore lists what the build needs.
+# .dockerignore limits the context to the files that the build needs.
 COPY . .
-# Compiled ahead of time, so that the first seconds after a start are faster. Compressed and not trimmed: it is the same code that the tests run.
 RUN --mount=type=cache,target=/root/.nuget/packages \
-    dotnet publish src/LockService.Api --configuration Release --arch "$TARGETARCH" --output /app --self-contained --disable-build-servers \
-    -p:OneAssembly=true -p:PublishReadyToRun=true -p:PublishReadyToRunComposite=false -p:PublishSingleFile=true -p:EnableCompressionInSingleFile=true
-# Where the service keeps its state with LockService__Store=embedded. The image has no shell that could make it there.
-# COPY keeps the mode only of what is inside a directory.
+    dotnet publish src/LockService.Api --configuration Release --arch "$TARGETARCH" --output /app --disable-build-servers \
+    -p:PublishReadyToRun=true
+# The embedded store's data directory is created here because the final image has no shell. It is nested in /state because COPY preserves
+# the mode of a directory's contents, but not of the directory itself.
 RUN mkdir -p -m 700 /state/data
 
-# Ubuntu's parts that .NET needs and nothing else: no shell, no package manager, no root.
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
+# A distroless image with the ASP.NET Core runtime: no shell, no package manager, and a non-root user.
+FROM mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled
 ARG VERSION=0.1.0
 ARG REVISION
 LABEL org.opencontainers.image.title="LockService" \
@@ -24,21 +23,20 @@ LABEL org.opencontainers.image.title="LockService" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.revision="$REVISION" \
       org.opencontainers.image.licenses="MIT" \
-      org.opencontainers.image.base.name="mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled"
+      org.opencontainers.image.base.name="mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled"
 
 WORKDIR /app
 COPY --from=build /app ./
-# Scanners do not look into the program. This tells them its packages and its runtime, for the SBOM.
-COPY --from=build /source/artifacts/bin/LockService.Api/*/LockService.Api.deps.json /usr/share/lockservice/
-# Not declared as a volume: Docker would give each container a new one, and the service could not warn that its state goes with the container.
+# /data is deliberately not a VOLUME. Docker would create an anonymous volume for every container, and the service could no longer warn
+# that its state will be lost when the container is replaced.
 COPY --from=build --chown=$APP_UID:$APP_UID /state/ /
-# The time zones that schedules and rate limits name.
+# Schedules and rate limits need the time zone database, which the base image lacks.
 COPY --from=build /usr/share/zoneinfo /usr/share/zoneinfo
 
-# A container is reached from outside, and seldom alone. So it needs to be told two things to start:
-# - where the state is: the servers in LockService__ZooKeeper, or LockService__Store=embedded for a single instance with a volume for /data;
-# - who may call: a file of principals, LockService__KeyFile=/keys/principals.json with a volume for /keys (docs/security.md), or
-#   LockService__Anonymous=true if nobody but friends can reach it, and LockService__AllowedHosts with the name by which they call it.
+# The container listens on all interfaces, so it does not start until two things are configured:
+# - The store: LockService__ZooKeeper=HOST:PORT,... or, for a single instance, LockService__Store=embedded with a volume at /data.
+# - Authentication: LockService__KeyFile=/keys/principals.json with a volume at /keys (see docs/operations/security.md). On a trusted network you can
+#   set LockService__Anonymous=true instead, with the host names that clients use in LockService__AllowedHosts.
 ENV ASPNETCORE_URLS=http://0.0.0.0:8080 \
     DOTNET_EnableDiagnostics=0 \
     LockService__LogFormat=json \
@@ -47,8 +45,8 @@ ENV ASPNETCORE_URLS=http://0.0.0.0:8080 \
 EXPOSE 8080
 STOPSIGNAL SIGTERM
 
-# The image brings this user; nothing in /app needs to be written.
+# The base image defines this user. The service needs no write access to /app.
 USER $APP_UID
 
-HEALTHCHECK --interval=30s --timeout=10s --start-period=30s CMD ["/app/LockService.Api", "health"]
-ENTRYPOINT ["/app/LockService.Api"]
+HEALTHCHECK --interval=30s --timeout=10s --start-period=30s CMD ["dotnet", "/app/LockService.Api.dll", "health"]
+ENTRYPOINT ["dotnet", "/app/LockService.Api.dll"]

@@ -1,17 +1,19 @@
-# The service with three ZooKeepers, each with a volume of its own: docker compose -f deploy/compose.yaml up
-# The API is at http://127.0.0.1:8080, Swagger UI at http://127.0.0.1:8080/swagger. Any one ZooKeeper may fail.
+# LockService on a three-server ZooKeeper ensemble, which tolerates the failure of one server.
+#
+#   docker compose -f deploy/compose.yaml up --wait
+#
+# The API is at http://localhost:8080 and Swagger UI at http://localhost:8080/swagger.
 name: lockservice
 
 x-zookeeper: &zookeeper
-  # Older ones than 3.9.4 can lose what they acknowledged: docs/guarantees.md.
+  # Versions before 3.9.4 can lose acknowledged writes. See docs/concepts/guarantees.md.
   image: zookeeper:3.9.4
   restart: unless-stopped
-  # SIGTERM ends it cleanly; what was acknowledged is on its disk in any case.
   stop_grace_period: 20s
-  # Nobody knows the name of a server that is stopped. Where no answer comes at all, the others would ask for 10 s before they elect a leader.
+  # A stopped container's name no longer resolves. With the default DNS timeouts, that lookup can delay a leader election by 10 s.
   dns_opt: ["timeout:1", "attempts:1"]
   healthcheck:
-    # A server without a quorum answers too, but has no mode.
+    # A server without a quorum also responds to "srvr", but reports no mode.
     test: ["CMD-SHELL", "bash -c 'exec 3<> /dev/tcp/127.0.0.1/2181 && printf srvr >&3 && grep -q ^Mode: <&3'"]
     interval: 5s
     timeout: 3s
@@ -20,7 +22,7 @@ x-zookeeper: &zookeeper
 
 x-zookeeper-environment: &zookeeper-environment
   ZOO_SERVERS: server.1=zookeeper1:2888:3888;2181 server.2=zookeeper2:2888:3888;2181 server.3=zookeeper3:2888:3888;2181
-  # One server of three, alone, must not serve.
+  # A server must never run in standalone mode, without a quorum.
   ZOO_STANDALONE_ENABLED: "false"
   ZOO_TICK_TIME: 2000
   ZOO_INIT_LIMIT: 10
@@ -30,9 +32,9 @@ x-zookeeper-environment: &zookeeper-environment
   ZOO_AUTOPURGE_PURGEINTERVAL: 1
   ZOO_ADMINSERVER_ENABLED: "false"
   ZOO_4LW_COMMANDS_WHITELIST: srvr,ruok,conf,envi
-  # Sessions may be as short and as long as the service can ask for.
+  # Allow the whole range of LockService__SessionTimeoutMs.
   ZOO_CFG_EXTRA: minSessionTimeout=1000 maxSessionTimeout=60000
-  # The service must know if this is changed: LockService:ZooKeeperMegabytes.
+  # If you change -Xmx, set LockService__ZooKeeperMegabytes to match.
   JVMFLAGS: -Xmx512m -Dzookeeper.extendedTypesEnabled=true
 
 services:
@@ -40,6 +42,8 @@ services:
     build:
       context: ..
     image: lockservice
+    # Build the image from this checkout instead of looking for it in a registry.
+    pull_policy: build
     restart: unless-stopped
     depends_on:
       zookeeper1: { condition: service_healthy }
@@ -48,14 +52,14 @@ services:
     environment:
       LockService__Store: zookeeper
       LockService__ZooKeeper: zookeeper1:2181,zookeeper2:2181,zookeeper3:2181
-      # Only this machine and these containers reach the service, and may do everything. For others set LockService__KeyFile instead: docs/security.md.
+      # No authentication: every client has full access. Before you expose the port, set LockService__KeyFile instead. See docs/operations/security.md.
       LockService__Anonymous: "true"
-      # By which name containers call it. Another one could be that of a web page: docs/security.md.
+      # The host name that other containers use. Other names, except localhost, are rejected to prevent DNS rebinding.
       LockService__AllowedHosts: lockservice
     ports:
-      # This machine only.
+      # Reachable from this machine only.
       - "127.0.0.1:8080:8080"
-    # After SIGTERM it needs up to 10 s to answer those who wait and to close its sessions.
+    # A graceful shutdown takes up to 10 s, to respond to waiting requests and close the ZooKeeper sessions.
     stop_grace_period: 15s
     read_only: true
     tmpfs: [/tmp]

@@ -1,13 +1,13 @@
 #!/bin/sh
-# Installs lockctl, with completions for bash, zsh and fish, from the folder of packages that this file is in:
+# Installs lockctl, with completions for bash, zsh and fish, from the release packages.
 #
-#   sh install.sh [--from ADDRESS] [--prefix FOLDER] [PROGRAM...]
+#   sh install.sh [--from URL] [--prefix DIRECTORY] [PROGRAM...]
 #
-#   --from    a web address that has the packages, instead of this file's folder.
-#   --prefix  where to. Default: /usr/local, or ~/.local for those who may not write there.
-#   PROGRAM   lockctl, or lockservice, which `lockctl serve` starts. Default: lockctl.
+#   --from    Download the packages from this URL. The default is the directory that contains this script.
+#   --prefix  Where to install. The default is /usr/local, or ~/.local if /usr/local/bin is not writable.
+#   PROGRAM   lockctl (the default) or lockservice, the server that `lockctl serve` starts.
 #
-# What does not have its checksum is not installed.
+# Each file is verified against SHA256SUMS before it is installed.
 set -eu
 
 fail() {
@@ -22,7 +22,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     --from) from=${2:?} ;;
     --prefix) prefix=${2:?} ;;
-    -*) fail "there is no option '$1'." ;;
+    -*) fail "unknown option '$1'." ;;
     *) break ;;
   esac
   shift 2
@@ -34,7 +34,7 @@ case "$(uname -s) $(uname -m)" in
   "Linux aarch64") platform=linux-arm64 ;;
   "Darwin x86_64") platform=osx-x64 ;;
   "Darwin arm64") platform=osx-arm64 ;;
-  *) fail "there is nothing for $(uname -s) $(uname -m). On Windows, put lockctl-win-x64.exe on the PATH as lockctl.exe." ;;
+  *) fail "there is no package for $(uname -s) $(uname -m). On Windows, put lockctl-win-x64.exe on the PATH as lockctl.exe." ;;
 esac
 
 work=$(mktemp -d)
@@ -44,7 +44,7 @@ get() {
   case $from in
     http://* | https://*) curl --fail --silent --show-error --location "$from/$1" --output "$work/$1" ;;
     *) cp "$from/$1" "$work/$1" ;;
-  esac || fail "$1 is not at $from."
+  esac || fail "could not get $1 from $from."
 }
 
 is_intact() {
@@ -61,7 +61,7 @@ get SHA256SUMS
 mkdir -p "$prefix/bin"
 for program in "$@"; do
   get "$program-$platform"
-  (is_intact "$program-$platform") || fail "$program-$platform is damaged: it does not have its checksum. Get it again."
+  (is_intact "$program-$platform") || fail "$program-$platform is damaged: its checksum does not match SHA256SUMS. Download it again."
   install -m 755 "$work/$program-$platform" "$prefix/bin/$program"
   if [ "$program" = lockctl ]; then
     completion bash "$prefix/share/bash-completion/completions/lockctl"
@@ -73,5 +73,5 @@ done
 
 case ":$PATH:" in
   *":$prefix/bin:"*) ;;
-  *) echo "To find it by its name, add $prefix/bin to the PATH." >&2 ;;
+  *) echo "$prefix/bin is not on your PATH. Add it to run the program by name." >&2 ;;
 esac

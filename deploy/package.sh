@@ -1,23 +1,194 @@
-#!/usr/bin/env bash
-# Makes what people install:
+#!/bin/sh
+# Builds the release packages.
 #
-#   deploy/package.sh [--here] [--to FOLDER] [PART...]
+#   deploy/package.sh [--here] [--to DIRECTORY] [PART...]
 #
-#   --here  makes programs for this machine's platform only.
-#   --to    where to. Default: artifacts/packages.
-#   PART    lockctl, lockservice, python, typescript, dotnet or go. Default: all, and then nothing else is left in the folder.
+#   --here  Build executables for this machine's platform only. The default is Linux, macOS and Windows.
+#   --to    The output directory. The default is artifacts/packages, which is emptied first if no PART is given.
+#   PART    lockctl, lockservice, python, typescript, dotnet or go. The default is all of them.
 #
-# lockctl and lockservice, which is the service, are one file for each platform. They need nothing on a machine, and are made on any machine for all platforms:
-# the .NET SDK gets what it puts into them from NuGet. lockctl for this machine's platform is native if there is a C compiler, so it is smaller and starts at once.
+# lockctl and lockservice are self-contained executables, cross-compiled by the .NET SDK. If a C compiler is installed, lockctl for this
+# machine's platform is compiled with Native AOT, which makes it smaller and faster to start.
 #
-# What cannot be made is named with the reason. The rest is made, and the exit code is 1.
-set -uo pipefail
+# The script installs nothing. Besides the .NET SDK it needs dpkg-deb for the Debian packages, python3 with setuptools and wheel for the
+# Python client, and npm for the TypeScript client. If a package fails, the script reports why, builds the others, and exits with 1.
+set -u
 
-repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-source "$repository/deploy/prerequisites.sh"
-packages=$repository/artifacts/packages
+repository=$(cd "$(dirname "$0")/.." && pwd)
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' "$repository/Directory.Build.props")
+default_output=$repository/artifacts/packages
+output=$default_output
 status=0
+
+usage() {
+  echo "package.sh: $1" >&2
+  echo "Usage: deploy/package.sh [--here] [--to DIRECTORY] [lockctl|lockservice|python|typescript|dotnet|go]..." >&2
+  exit 2
+}
+
+# require COMMAND
+require() {
+  command -v "$1" > /dev/null && return
+  echo "error: $1 is not on the PATH." >&2
+  return 1
+}
+
+# build TITLE COMMAND...: runs the command until its first error, and reports the result.
+build() {
+  title=$1
+  shift
+  # Not inside an "if", where the shell would ignore "set -e".
+  (set -e; "$@") > "$work/log" 2>&1
+  result=$?
+  if [ "$result" -eq 0 ]; then
+    echo "$title: built"
+  else
+    echo "$title: FAILED"
+    { grep -w error "$work/log" || tail -n 5 "$work/log"; } | uniq | head -n 5 | sed 's/^ */  /'
+    status=1
+  fi
+}
+
+# publish PROJECT PLATFORM DIRECTORY [OPTION...]
+publish() (
+  project=$1 platform=$2 directory=$3
+  shift 3
+  dotnet publish "$repository/src/$project" --configuration Release --runtime "$platform" --self-contained --output "$directory" \
+    --nologo --verbosity quiet -nodeReuse:false "$@"
+)
+
+# keep_executable FILE NAME PLATFORM: moves a published executable to the output directory as NAME-PLATFORM.
+keep_executable() {
+  case $3 in
+    win-*) mv "$1.exe" "$output/$2-$3.exe" ;;
+    *) mv "$1" "$output/$2-$3" ;;
+  esac
+}
+
+lockctl_executable() {
+  if [ "$1" = "$here" ] && { command -v clang || command -v gcc; }; then
+    publish LockService.Cli "$1" "$work/lockctl-$1"
+  else
+    publish LockService.Cli "$1" "$work/lockctl-$1" -p:PublishAot=false
+  fi
+  keep_executable "$work/lockctl-$1/lockctl" lockctl "$1"
+}
+
+# All content is extracted at startup because the service reads files next to its assemblies: appsettings.json, and the XML documentation
+# that goes into the OpenAPI document.
+lockservice_executable() {
+  publish LockService.Api "$1" "$work/lockservice-$1" -p:PublishReadyToRun=true -p:PublishSingleFile=true \
+    -p:IncludeAllContentForSelfExtract=true
+  keep_executable "$work/lockservice-$1/LockService.Api" lockservice "$1"
+}
+
+# install_file MODE SOURCE TARGET: like GNU's "install -D", which macOS lacks.
+install_file() {
+  mkdir -p "$(dirname "$3")"
+  install -m "$1" "$2" "$3"
+}
+
+# completion SHELL TARGET
+completion() {
+  "$output/lockctl-$here" completion "$1" > "$work/completion"
+  install_file 644 "$work/completion" "$2"
+}
+
+# debian_package NAME ARCHITECTURE ROOT: packs the directory ROOT. Standard input has the package-specific control fields.
+debian_package() {
+  install_file 644 "$repository/LICENSE" "$3/usr/share/doc/$1/copyright"
+  mkdir -p "$3/DEBIAN"
+  printf '%s\n' "Package: $1" "Version: $version" "Architecture: $2" "Maintainer: LockService" "Section: net" "Priority: optional" \
+    > "$3/DEBIAN/control"
+  cat >> "$3/DEBIAN/control"
+  dpkg-deb --build --root-owner-group "$3" "$output/${1}_${version}_$2.deb"
+}
+
+# lockctl_deb ARCHITECTURE PLATFORM
+lockctl_deb() {
+  require dpkg-deb
+  umask 022
+  root=$work/lockctl-deb-$1
+  install_file 755 "$output/lockctl-$2" "$root/usr/bin/lockctl"
+  completion bash "$root/usr/share/bash-completion/completions/lockctl"
+  completion zsh "$root/usr/share/zsh/vendor-completions/_lockctl"
+  completion fish "$root/usr/share/fish/vendor_completions.d/lockctl.fish"
+  debian_package lockctl "$1" "$root" << END
+Depends: libc6 (>= 2.34), libgcc-s1, libstdc++6
+Recommends: libssl3 | libssl3t64 | libssl1.1, ca-certificates
+Description: command-line client for LockService
+ Runs commands under distributed locks, and inspects and manages the locks,
+ counters and queues of a LockService.
+END
+}
+
+# lockservice_deb ARCHITECTURE PLATFORM: includes the .NET runtime, which Debian does not package.
+lockservice_deb() {
+  require dpkg-deb
+  umask 022
+  root=$work/lockservice-deb-$1
+  publish LockService.Api "$2" "$root/usr/lib/lockservice" -p:PublishReadyToRun=true
+  chmod -R go=rX "$root"
+  mkdir "$root/usr/bin"
+  ln -s ../lib/lockservice/LockService.Api "$root/usr/bin/lockservice"
+  install_file 644 "$repository/deploy/lockservice.service" "$root/usr/lib/systemd/system/lockservice.service"
+  # Readable by root only, because settings can contain passwords.
+  install_file 600 "$repository/deploy/debian/environment" "$root/etc/lockservice/environment"
+  install_file 755 "$repository/deploy/debian/postinst" "$root/DEBIAN/postinst"
+  install_file 755 "$repository/deploy/debian/prerm" "$root/DEBIAN/prerm"
+  echo /etc/lockservice/environment > "$root/DEBIAN/conffiles"
+  debian_package lockservice "$1" "$root" << END
+Depends: libc6 (>= 2.34), libgcc-s1, libstdc++6, libssl3 | libssl3t64, passwd
+Recommends: ca-certificates, lockctl
+Description: locks, counters, queues and leader election over HTTP
+ The service and its systemd unit. State is kept in an embedded store or in
+ Apache ZooKeeper.
+END
+}
+
+# copy_client LANGUAGE: copies a client's sources to $work/lockservice-LANGUAGE, so that building it leaves nothing in the repository.
+copy_client() {
+  mkdir "$work/lockservice-$1"
+  tar -C "$repository/clients/$1" -cf "$work/client.tar" \
+    --exclude=node_modules --exclude=dist --exclude=build --exclude='*.egg-info' --exclude=__pycache__ --exclude='.*_cache' .
+  tar -C "$work/lockservice-$1" -xf "$work/client.tar"
+}
+
+python_client() {
+  require python3
+  copy_client python
+  cd "$work/lockservice-python" || exit
+  python3 -c 'import sys; from setuptools import build_meta as b; to = sys.argv[1]; b.build_sdist(to); b.build_wheel(to)' "$output"
+}
+
+typescript_client() {
+  require npm
+  copy_client typescript
+  cd "$work/lockservice-typescript" || exit
+  npm ci
+  npm run build
+  npm pack --pack-destination "$output"
+}
+
+dotnet_client() {
+  dotnet pack "$repository/src/LockService.Client" --configuration Release --output "$output" --nologo --verbosity quiet -nodeReuse:false
+}
+
+# A source archive for a "replace" directive in go.mod. The module path has no host that "go get" could download it from.
+go_client() {
+  copy_client go
+  COPYFILE_DISABLE=1 tar -C "$work" -czf "$output/lockservice-go-$version.tar.gz" lockservice-go
+}
+
+checksums() {
+  cd "$output" || exit
+  for file in *; do
+    if [ -f "$file" ] && [ "$file" != SHA256SUMS ]; then
+      if command -v sha256sum > /dev/null; then sha256sum "$file"; else shasum -a 256 "$file"; fi
+    fi
+  done > "$work/SHA256SUMS"
+  mv "$work/SHA256SUMS" .
+}
 
 case "$(uname -s) $(uname -m)" in
   "Linux x86_64") here=linux-x64 ;;
@@ -27,201 +198,56 @@ case "$(uname -s) $(uname -m)" in
   *) here=win-x64 ;;
 esac
 
-# Its own first: that one makes the completions.
-platforms=("$here")
+# This machine's platform comes first, because its lockctl generates the shell completions for the Debian packages.
+platforms=$here
 for platform in linux-x64 linux-arm64 osx-x64 osx-arm64 win-x64; do
-  [[ $platform == "$here" ]] || platforms+=("$platform")
+  [ "$platform" = "$here" ] || platforms="$platforms $platform"
 done
 
-while [[ ${1:-} == --* ]]; do
+while [ $# -gt 0 ]; do
   case $1 in
-    --here) platforms=("$here") ;;
+    --here) platforms=$here ;;
     --to)
-      mkdir -p "$2" && packages=$(cd "$2" && pwd) || exit 2
+      [ $# -ge 2 ] || usage "--to needs a directory."
+      mkdir -p "$2" && output=$(cd "$2" && pwd) || exit 2
       shift
       ;;
-    *)
-      echo "Usage: deploy/package.sh [--here] [--to FOLDER] [lockctl|lockservice|python|typescript|dotnet|go]..." >&2
-      exit 2
-      ;;
+    -*) usage "unknown option '$1'." ;;
+    *) break ;;
   esac
   shift
 done
-
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-
-# attempt TITLE COMMAND...: says what became of it. Of a failure that is what the tools call an error, or their last words.
-attempt() {
-  local title=$1
-  shift
-  if "$@" > "$work/log" 2>&1; then
-    echo "$title: made"
-  else
-    echo "$title: NOT made"
-    { grep -wE 'error|Missing|Cannot' "$work/log" || tail -n 5 "$work/log"; } | sort -u | head -n 5 | sed 's/^ */  /'
-    status=1
-  fi
-}
-
-# publish PROJECT BUILT PROGRAM PLATFORM OPTION...: BUILT is what the project calls its program.
-publish() {
-  local project=$1 built=$2 program=$3 platform=$4 suffix=
-  shift 4
-  [[ $platform != win-* ]] || suffix=.exe
-  rm -rf "$work/program"
-  dotnet publish "$repository/src/$project" --configuration Release --runtime "$platform" --output "$work/program" --nologo --verbosity quiet -nodeReuse:false "$@" \
-    && mv "$work/program/$built$suffix" "$packages/$program-$platform$suffix"
-}
-
-has_compiler() { command -v clang > /dev/null || command -v gcc > /dev/null; }
-
-lockctl() {
-  local platform=$1
-  if [[ $platform == "$here" ]] && has_compiler; then
-    publish LockService.Cli lockctl lockctl "$platform"
-  else
-    publish LockService.Cli lockctl lockctl "$platform" -p:PublishAot=false
-  fi
-}
-
-# All content: the contract is made of the comments, which are a file of their own.
-lockservice() {
-  publish LockService.Api LockService.Api lockservice "$1" --self-contained -p:PublishSingleFile=true -p:IncludeAllContentForSelfExtract=true \
-    -p:OneAssembly=true "-p:ArtifactsPath=$repository/artifacts/one"
-}
-
-# The program knows what the shells need.
-completions() {
-  local program=$packages/lockctl-$here
-  mkdir -p "$packages/completions" \
-    && "$program" completion bash > "$packages/completions/lockctl.bash" \
-    && "$program" completion zsh > "$packages/completions/_lockctl" \
-    && "$program" completion fish > "$packages/completions/lockctl.fish" \
-    && "$program" completion powershell > "$packages/completions/lockctl.ps1"
-}
-
-# debian_packages PROGRAM
-debian_packages() {
-  local platform
-  for platform in "${platforms[@]}"; do
-    case $platform in
-      linux-x64) attempt "Debian package of $1 for amd64" "debian_$1" amd64 "$platform" ;;
-      linux-arm64) attempt "Debian package of $1 for arm64" "debian_$1" arm64 "$platform" ;;
-    esac
-  done
-}
-
-# debian_lockctl ARCHITECTURE PLATFORM
-debian_lockctl() {
-  local root=$work/debian-$1
-  install -D -m 755 "$packages/lockctl-$2" "$root/usr/bin/lockctl" \
-    && install -D -m 644 "$packages/completions/lockctl.bash" "$root/usr/share/bash-completion/completions/lockctl" \
-    && install -D -m 644 "$packages/completions/_lockctl" "$root/usr/share/zsh/vendor-completions/_lockctl" \
-    && install -D -m 644 "$packages/completions/lockctl.fish" "$root/usr/share/fish/vendor_completions.d/lockctl.fish" \
-    && install -D -m 644 "$repository/LICENSE" "$root/usr/share/doc/lockctl/copyright" \
-    && mkdir "$root/DEBIAN" \
-    && cat > "$root/DEBIAN/control" << END && dpkg-deb --build --root-owner-group "$root" "$packages/lockctl_${version}_$1.deb"
-Package: lockctl
-Version: $version
-Architecture: $1
-Maintainer: LockService
-Section: net
-Priority: optional
-Depends: libc6 (>= 2.34), libgcc-s1, libstdc++6
-Recommends: libssl3 | libssl3t64 | libssl1.1, ca-certificates
-Description: command line of LockService
- Runs commands under locks that many machines share, and shows and mends what the
- service holds.
-END
-}
-
-# debian_lockservice ARCHITECTURE PLATFORM: with .NET, which Debian does not have. The settings are root's alone: they may have passwords.
-debian_lockservice() {
-  local root=$work/debian-service-$1
-  dotnet publish "$repository/src/LockService.Api" --configuration Release --runtime "$2" --output "$root/usr/lib/lockservice" --nologo --verbosity quiet -nodeReuse:false \
-    --self-contained -p:PublishReadyToRun=true -p:OneAssembly=true "-p:ArtifactsPath=$repository/artifacts/one" \
-    && mkdir "$root/usr/bin" && ln -s ../lib/lockservice/LockService.Api "$root/usr/bin/lockservice" && chmod -R go=rX "$root" \
-    && install -D -m 644 -t "$root/usr/lib/systemd/system" "$repository/deploy/lockservice.service" \
-    && install -D -m 600 -t "$root/etc/lockservice" "$repository/deploy/debian/environment" \
-    && install -D -m 644 "$repository/LICENSE" "$root/usr/share/doc/lockservice/copyright" \
-    && install -D -m 755 -t "$root/DEBIAN" "$repository"/deploy/debian/{postinst,prerm} \
-    && echo /etc/lockservice/environment > "$root/DEBIAN/conffiles" \
-    && cat > "$root/DEBIAN/control" << END && dpkg-deb --build --root-owner-group "$root" "$packages/lockservice_${version}_$1.deb"
-Package: lockservice
-Version: $version
-Architecture: $1
-Maintainer: LockService
-Section: net
-Priority: optional
-Depends: libc6 (>= 2.34), libgcc-s1, libstdc++6, libssl3 | libssl3t64, passwd, tzdata
-Recommends: ca-certificates, lockctl
-Description: locks, counters, queues and leader election over HTTP
- The service, with a unit for systemd. It keeps its state itself, or in Apache
- ZooKeeper.
-END
-}
-
-# copy FOLDER: a copy without what builds leave, so that they leave nothing in the repository.
-copy() {
-  rm -rf "$work/copy"
-  mkdir "$work/copy" && tar -C "$repository/clients/$1" --exclude=node_modules --exclude=dist --exclude=build --exclude='*.egg-info' --exclude=__pycache__ -c . | tar -C "$work/copy" -x
-}
-
-# By Debian's own Python, as the tests.
-python() {
-  require_package pip python3-pip has_pip && copy python && (cd "$work/copy" \
-    && /usr/bin/python3 -c 'import sys; from setuptools import build_meta; to = sys.argv[1]; build_meta.build_sdist(to); build_meta.build_wheel(to)' "$packages")
-}
-
-typescript() {
-  require_node && copy typescript && (cd "$work/copy" && npm ci && npm run build && npm pack --pack-destination "$packages")
-}
-
-dotnet_client() {
-  dotnet pack "$repository/src/LockService.Client" --configuration Release --output "$packages" --nologo --verbosity quiet -nodeReuse:false
-}
-
-# For a `replace` in go.mod: the module's path has no host from which Go could get it.
-go_client() {
-  copy go && mv "$work/copy" "$work/lockservice-go" && tar -C "$work" --owner=0 --group=0 -czf "$packages/lockservice-go-$version.tar.gz" lockservice-go
-}
-
-checksums() {
-  local files
-  cd "$packages" && files=$(find . -type f ! -name SHA256SUMS | sed 's|^\./||' | sort) \
-    && { if command -v sha256sum > /dev/null; then sha256sum $files; else shasum -a 256 $files; fi; } > SHA256SUMS
-}
-
-require_dotnet || exit 1
-[[ $# -gt 0 ]] || { rm -rf "${packages:?}"/* && set -- lockctl lockservice python typescript dotnet go; }
-mkdir -p "$packages"
 for part in "$@"; do
   case $part in
-    lockctl)
-      for platform in "${platforms[@]}"; do
-        attempt "lockctl for $platform" lockctl "$platform"
-      done
-      attempt "completions" completions
-      debian_packages lockctl
-      cp "$repository/deploy/install.sh" "$packages"
-      ;;
-    lockservice)
-      for platform in "${platforms[@]}"; do
-        attempt "lockservice for $platform" lockservice "$platform"
-      done
-      debian_packages lockservice
-      ;;
-    python) attempt "client for Python" python ;;
-    typescript) attempt "client for TypeScript" typescript ;;
-    dotnet) attempt "client for .NET" dotnet_client ;;
-    go) attempt "client for Go" go_client ;;
-    *)
-      echo "There is no part '$part'." >&2
-      exit 2
-      ;;
+    lockctl | lockservice | python | typescript | dotnet | go) ;;
+    *) usage "unknown part '$part'." ;;
   esac
 done
-(checksums)
-ls -lh "$packages" | awk 'NR > 1 { print $5 "\t" $9 }'
-exit "$status"
+
+require dotnet || exit 1
+if [ $# -eq 0 ]; then
+  set -- lockctl lockservice python typescript dotnet go
+  [ "$output" != "$default_output" ] || rm -rf "$default_output"
+fi
+mkdir -p "$output" && work=$(mktemp -d) || exit 1
+trap 'rm -rf "$work"' EXIT
+trap 'exit 1' HUP INT TERM
+
+for part in "$@"; do
+  case $part in
+    lockctl | lockservice)
+      for platform in $platforms; do
+        build "$part for $platform" "${part}_executable" "$platform"
+        case $platform in
+          linux-x64) build "Debian package of $part for amd64" "${part}_deb" amd64 "$platform" ;;
+          linux-arm64) build "Debian package of $part for arm64" "${part}_deb" arm64 "$platform" ;;
+        esac
+      done
+      cp "$repository/deploy/install.sh" "$output"
+      ;;
+    *) build "$part client" "${part}_client" ;;
+  esac
+done
+build SHA256SUMS checksums
+du -h "$output"/*
+[ "$status" -eq 0 ]

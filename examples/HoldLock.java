@@ -13,19 +13,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Runs a command while it holds a lock, and releases the lock at the end:
+ * Acquires a lock, runs a command (the job) while renewing the lease, and releases the lock when the job exits.
  *
  * <pre>java HoldLock.java LOCK COMMAND [ARGUMENT...]</pre>
  *
- * LOCKSERVICE_URL is the address of the service, LOCKSERVICE_KEY your key if it asks for one. Needs Java 17 and bash.
- * What it cannot do is in README.md beside this file.
+ * Set LOCKSERVICE_URL to the service's address, and LOCKSERVICE_KEY if it requires an API key. Needs Java 17 and bash 3.2 or later.
+ * README.md in this directory lists the limitations.
  */
 public final class HoldLock {
     /**
-     * Runs "$2"... as a process group of its own, and ends the whole group when $1 seconds are over. Each line on standard input gives it a new number
-     * of seconds. The end of the input, which comes however this program ends, ends the group at once.
+     * A watchdog script. It runs the command "$2"... in a new process group, and stops that group after $1 seconds. Each line on standard
+     * input is a heartbeat that sets a new timeout in seconds. End of input stops the group at once, which covers a crash of this JVM.
      */
-    private static final String GUARD = """
+    private static final String WATCHDOG = """
           trap : HUP INT TERM
           set -m
           seconds=$1; shift
@@ -37,10 +37,11 @@ public final class HoldLock {
           exit $status""";
 
     private static final HttpClient HTTP = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    private static String url = System.getenv().getOrDefault("LOCKSERVICE_URL", "http://localhost:8080") + "/v1/locks/";
+    private static String url =
+        System.getenv().getOrDefault("LOCKSERVICE_URL", "http://localhost:8080").replaceFirst("/$", "") + "/v1/locks/";
     private static String lease;
-    private static Process guard;
-    private static boolean isOver;
+    private static Process watchdog;
+    private static boolean exiting;
 
     public static void main(String[] arguments) throws Exception {
         if (arguments.length < 2) {
@@ -49,56 +50,57 @@ public final class HoldLock {
         }
 
         url += URLEncoder.encode(arguments[0], StandardCharsets.UTF_8).replace("+", "%20");
-        long left = 0;
+        long timeout = 0;
         try {
             String owner = System.getenv().getOrDefault("HOSTNAME", System.getProperty("user.name"));
-            String answer = call("acquire", "{\"owner\":\"" + owner + "\",\"ttlMs\":30000,\"waitMs\":60000}", 70);
-            Matcher id = Pattern.compile("\"leaseId\":\"[^\"]*\"").matcher(answer);
+            String response = call("acquire", "{\"owner\":\"" + owner + "\",\"ttlMs\":30000,\"waitMs\":60000}", 70);
+            Matcher id = Pattern.compile("\"leaseId\":\"[^\"]*\"").matcher(response);
             id.find();
             lease = "{" + id.group() + "}";
-            // However long the answer took, the time counts from this request.
-            left = renew();
+            // The hook runs on a normal exit and on SIGTERM, even if the job has not started yet.
+            Runtime.getRuntime().addShutdownHook(new Thread(HoldLock::finish));
+            // The lock was granted at an unknown moment during the wait. Renew once to get a known start of the lease.
+            timeout = renew();
         } catch (IOException e) {
-            System.err.println("No lock: " + e);
+            System.err.println("Could not acquire the lock: " + e);
             System.exit(75);
         }
 
-        List<String> command = new ArrayList<>(List.of("bash", "-c", GUARD, "guard", String.valueOf(left)));
+        List<String> command = new ArrayList<>(List.of("bash", "-c", WATCHDOG, "watchdog", String.valueOf(timeout)));
         command.addAll(List.of(arguments).subList(1, arguments.length));
-        // Runs at the end, and when the program is told to end, be it before the job has begun.
-        Runtime.getRuntime().addShutdownHook(new Thread(HoldLock::finish));
         synchronized (HTTP) {
-            if (isOver) {
+            if (exiting) {
                 return;
             }
 
-            guard = new ProcessBuilder(command)
+            watchdog = new ProcessBuilder(command)
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT).redirectError(ProcessBuilder.Redirect.INHERIT).start();
         }
 
-        Thread keeper = new Thread(() -> keep(guard));
-        keeper.setDaemon(true);
-        keeper.start();
-        System.exit(guard.waitFor());
+        Thread renewer = new Thread(() -> keepRenewing(watchdog));
+        renewer.setDaemon(true);
+        renewer.start();
+        System.exit(watchdog.waitFor());
     }
 
-    private static String call(String verb, String body, int seconds) throws IOException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url + "/" + verb)).timeout(Duration.ofSeconds(seconds))
+    private static String call(String operation, String body, int seconds) throws IOException, InterruptedException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url + "/" + operation)).timeout(Duration.ofSeconds(seconds))
             .header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(body));
         if (System.getenv("LOCKSERVICE_KEY") != null) {
             request.header("Authorization", "Bearer " + System.getenv("LOCKSERVICE_KEY"));
         }
 
-        HttpResponse<String> answer = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
-        if (answer.statusCode() >= 400) {
-            throw new IOException(answer.body());
+        HttpResponse<String> response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        if (response.statusCode() >= 400) {
+            throw new IOException(response.body());
         }
 
-        return answer.body();
+        return response.body();
     }
 
     /**
-     * Returns for how many seconds the job may go on. The lease lasts 30 s from here; the job is told to end after 20 s, and killed 5 s later.
+     * Renews the lease and returns how many seconds the job may keep running. The lease lasts 30 s from when the request was sent. The job
+     * gets SIGTERM after 20 s and SIGKILL 5 s later.
      */
     private static long renew() throws IOException, InterruptedException {
         long sent = System.nanoTime();
@@ -106,21 +108,21 @@ public final class HoldLock {
         return 20 - Duration.ofNanos(System.nanoTime() - sent).toSeconds() - 1;
     }
 
-    private static void keep(Process guard) {
-        OutputStream more = guard.getOutputStream();
+    private static void keepRenewing(Process watchdog) {
+        OutputStream heartbeats = watchdog.getOutputStream();
         int pause = 10;
-        while (guard.isAlive()) {
+        while (watchdog.isAlive()) {
             try {
                 Thread.sleep(pause * 1000L);
-                more.write((renew() + "\n").getBytes());
-                more.flush();
+                heartbeats.write((renew() + "\n").getBytes());
+                heartbeats.flush();
                 pause = 10;
             } catch (IOException e) {
-                // No answer, or the job has just ended. If this goes on, the guard ends the job.
+                // The renewal failed, or the job has just exited. If renewals keep failing, the watchdog stops the job.
                 pause = 1;
                 if (String.valueOf(e.getMessage()).contains("\"lease-lost\"")) {
-                    System.err.println("The lock is lost; the job is ended.");
-                    close(more);
+                    System.err.println("The lock was lost. Stopping the job.");
+                    close(heartbeats);
                     return;
                 }
             } catch (InterruptedException e) {
@@ -131,26 +133,26 @@ public final class HoldLock {
 
     private static void finish() {
         synchronized (HTTP) {
-            isOver = true;
+            exiting = true;
         }
 
         try {
-            if (guard != null) {
-                close(guard.getOutputStream());
-                guard.waitFor();
+            if (watchdog != null) {
+                close(watchdog.getOutputStream());
+                watchdog.waitFor();
             }
 
             call("release", lease, 5);
         } catch (IOException | InterruptedException e) {
-            System.err.println("Not released: " + e + ". The lock is free after 30 s at most.");
+            System.err.println("Could not release the lock: " + e + ". Its lease expires within 30 s.");
         }
     }
 
-    private static void close(OutputStream more) {
+    private static void close(OutputStream heartbeats) {
         try {
-            more.close();
+            heartbeats.close();
         } catch (IOException e) {
-            // The job has ended already.
+            // The job has already exited.
         }
     }
 }

@@ -1,70 +1,137 @@
-#!/usr/bin/env bash
-# Runs a command while it holds a lock, and releases the lock at the end:
+#!/bin/sh
+# Acquires a lock, runs a command (the job) while renewing the lease, and releases the lock when the job exits.
 #
 #   hold-lock.sh LOCK COMMAND [ARGUMENT...]
 #
-# LOCKSERVICE_URL is the address of the service, LOCKSERVICE_KEY your key if it asks for one. Needs bash 4.2 and curl 7.76.
-# What it cannot do is in README.md beside this file.
+# Set LOCKSERVICE_URL to the service's address, and LOCKSERVICE_KEY if it requires an API key.
+# Needs a POSIX shell, curl 7.76 or later, and setsid (Linux) or perl (macOS). README.md in this directory lists the limitations.
+#
+# Safety: the job is killed before the lease can expire, even if this script is killed, suspended or cut off from the service.
+# A separate watchdog process enforces this. The script sends it a heartbeat after every successful renewal:
+#
+#    0 s  The renewal is sent. The lease lasts at least 30 s from this moment.
+#    5 s  The latest time for the heartbeat, because curl gives up after 5 s.
+#   20 s  15 s without another heartbeat: the watchdog sends SIGTERM to the job's process group.
+#   25 s  The watchdog sends SIGKILL.
 set -u
-[[ $# -ge 2 ]] || { echo "Usage: $0 LOCK COMMAND [ARGUMENT...]" >&2; exit 64; }
-# Every byte of the name as %xx: so it stays a name, whatever characters it has.
-url=${LOCKSERVICE_URL:-http://localhost:8080}/v1/locks/$(printf %s "$1" | od -An -v -tx1 | tr -d '\n' | tr ' ' %)
+
+if [ $# -lt 2 ]; then
+  echo "Usage: $0 LOCK COMMAND [ARGUMENT...]" >&2
+  exit 64
+fi
+
+# A shell without a terminal cannot create a process group portably ("set -m" fails in dash), so a helper does it.
+if command -v setsid > /dev/null; then
+  exec_in_new_group() { exec setsid "$@"; }
+elif command -v perl > /dev/null; then
+  exec_in_new_group() { exec perl -e 'setpgrp or die "setpgrp: $!"; exec @ARGV or die "exec: $!"' "$@"; }
+else
+  echo "$0 needs setsid or perl." >&2
+  exit 69
+fi
+
+# Percent-encode every byte, so that the name can contain any character.
+url=${LOCKSERVICE_URL:-http://localhost:8080}
+url=${url%/}/v1/locks/$(printf %s "$1" | od -An -v -tx1 | tr -d ' \t\n' | sed 's/../%&/g')
 shift
 
-# Runs "$2"... as a process group of its own, and ends the whole group when $1 seconds are over. Each line on standard input gives it a new number of
-# seconds. The end of the input, which comes however this program ends, ends the group at once.
-guard='
-  trap : HUP INT TERM
-  set -m
-  seconds=$1; shift
-  "$@" < /dev/null 3>&- 4>&- & job=$!
-  exec 2> /dev/null
-  { while read -r -t "$seconds" seconds; do :; done; kill -TERM -- -$job; sleep 5; kill -KILL -- -$job; } & watch=$!
-  while wait $job; status=$?; kill -0 $job; do :; done
-  kill -KILL -- -$job -$watch
-  exit $status'
+# Runs in the new process group: starts the watchdog, then replaces itself with the job. The watchdog reads heartbeats from file
+# descriptor 4. End of file means that this script has exited or wants the job stopped.
+# shellcheck disable=SC2016 # The inner shell expands these variables.
+launcher='
+  stop_job() { kill -s TERM 0; sleep 5; kill -s KILL 0; }
+  # USR1 cancels the timer. It cannot be cancelled once it has begun to stop the job.
+  timer() { trap exit USR1; sleep 15; trap "" USR1; stop_job; }
+  watchdog() {
+    timer &
+    while read -r heartbeat <&4; do
+      kill -s USR1 $!
+      timer &
+    done
+    stop_job
+  }
+  (trap "" HUP TERM; watchdog &) > /dev/null 2>&1 || exit
+  exec "$@" 4<&-'
 
-# call VERB SECONDS BODY: the key goes past the command line, where others could read it.
+# call OPERATION TIMEOUT_SECONDS BODY: the API key goes through standard input, because other users can read command lines.
 call() {
-  curl -sS --fail-with-body --max-time "$2" -K - -H 'Content-Type: application/json' -d "$3" "$url/$1" \
-    <<< "${LOCKSERVICE_KEY:+header = \"Authorization: Bearer $LOCKSERVICE_KEY\"}"
+  printf '%s\n' "${LOCKSERVICE_KEY:+oauth2-bearer = $LOCKSERVICE_KEY}" \
+    | curl -sS --fail-with-body --max-time "$2" --config - -H 'Content-Type: application/json' -d "$3" "$url/$1" 3>&-
 }
 
-# The lease lasts 30 s from the sending of a renewal. The job is told to end 20 s after it, and killed 5 s later. A renewal that worked was sent at most
-# 5 s ago, since curl waits no longer. So 15 s are left.
-renew() { call renew 5 "{$lease}"; }
-left=15
+lease_is_lost() {
+  case $response in
+    *'"lease-lost"'*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
 
-answer=$(call acquire 70 "{\"owner\":\"$HOSTNAME\",\"ttlMs\":30000,\"waitMs\":60000}") || { echo "No lock: $answer" >&2; exit 75; }
-lease=$(grep -o '"leaseId":"[^"]*"' <<< "$answer")
-# However long the answer took, the time counts from this request.
-answer=$(renew) || { echo "No lock: $answer" >&2; exit 75; }
+give_up() {
+  echo "Could not acquire the lock. $response" >&2
+  exit 75
+}
 
-exec 4>&1
-coproc GUARD { exec bash -c "$guard" guard "$left" "$@" 3>&1 >&4; }
-ended=${GUARD[0]} more=${GUARD[1]} process=$GUARD_PID
-
+# Runs on every exit. The lock is released only after the job's whole process group has been killed.
 finish() {
-  exec {more}>&-
-  wait "$process"
   status=$?
-  answer=$(call release 5 "{$lease}") || [[ $answer == *'"lease-lost"'* ]] || echo "Not released. The lock is free after 30 s at most." >&2
+  trap '' HUP INT TERM
+  exec 3>&-
+  # A signal can arrive after the job has started, but before its process id was saved.
+  set +u
+  job=${job:-$!}
+  if [ -n "$job" ]; then
+    wait "$job"
+    status=$?
+    kill -s KILL -- "-$job" 2> /dev/null
+  fi
+  # SIGKILL, because a child that bash has only just forked would handle SIGTERM by running this function as well.
+  [ -z "$timer" ] || { kill -s KILL "$timer" && wait "$timer"; } 2> /dev/null
+  [ -z "$directory" ] || rm -rf "$directory"
+  response=$(call release 5 "$lease") || lease_is_lost || echo "Could not release the lock. Its lease expires within 30 s." >&2
   exit "$status"
 }
-trap finish EXIT
-trap 'exit' HUP INT TERM
-trap : PIPE
 
-# Waits for the end of the job, but not longer than until the next renewal.
-pause=10
-while read -r -t "$pause" -u "$ended" 2> /dev/null; [[ $? -gt 128 ]]; do
-  if answer=$(renew); then
-    echo "$left" >&"$more"
-    pause=10
-  elif [[ $answer == *'"lease-lost"'* ]]; then
-    echo "The lock is lost; the job is ended." >&2
-    break
+# pause SECONDS: sleeps, but exits the script as soon as the job has exited.
+pause() {
+  sleep "$1" > /dev/null 2>&1 3>&- &
+  timer=$!
+  while kill -0 "$timer" 2> /dev/null; do
+    kill -0 "$job" 2> /dev/null || exit
+    sleep 0.2
+  done
+  wait "$timer"
+  timer=''
+}
+
+response=$(call acquire 70 "{\"owner\":\"$(uname -n)\",\"ttlMs\":30000,\"waitMs\":60000}") || give_up
+lease="{$(printf %s "$response" | grep -o '"leaseId":"[^"]*"')}"
+job='' timer='' directory=''
+trap finish EXIT
+trap 'exit 1' HUP INT PIPE TERM
+
+# The heartbeat pipe: 3 is our end and 4 the watchdog's. Opening 3 for reading as well keeps the open call from blocking.
+directory=$(mktemp -d) && mkfifo "$directory/heartbeats" || exit 73
+# shellcheck disable=SC2094 # Both ends of the pipe are opened on purpose.
+exec 3<> "$directory/heartbeats" 4< "$directory/heartbeats"
+rm -r "$directory"
+directory=''
+
+# The lock was granted at an unknown moment during the wait. Renew once to get a known start of the lease.
+response=$(call renew 5 "$lease") || give_up
+
+exec_in_new_group sh -c "$launcher" hold-lock "$@" < /dev/null 3>&- &
+job=$!
+exec 4<&-
+
+pause 10
+while :; do
+  if response=$(call renew 5 "$lease"); then
+    echo >&3
+    pause 10
+  elif lease_is_lost; then
+    echo "The lock was lost. Stopping the job." >&2
+    exit
   else
-    pause=1
+    pause 1
   fi
 done

@@ -1,4 +1,4 @@
-# Alerts for any Prometheus, with or without this chart. It must scrape the instances under the job "lockservice"; docs/metrics.md tells how.
+# Prometheus alerting rules, usable with or without this chart. They expect the scrape job to be named "lockservice". See docs/operations/monitoring.md.
 groups:
   - name: lockservice
     rules:
@@ -7,16 +7,16 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus."
-          runbook_url: docs/troubleshooting.md#lockservicedown
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+          runbook_url: docs/operations/troubleshooting.md#lockservicedown
 
       - alert: LockServiceWithoutZooKeeper
         expr: sum by (instance) (zookeeper_client_sessions{state="Connected"}) == 0
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has no connection to ZooKeeper, and answers 503."
-          runbook_url: docs/troubleshooting.md#lockservicewithoutzookeeper
+          summary: "{{ $labels.instance }} is not connected to ZooKeeper and returns 503."
+          runbook_url: docs/operations/troubleshooting.md#lockservicewithoutzookeeper
 
       - alert: LockServiceFails
         expr: >-
@@ -25,16 +25,16 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} fails {{ $value | humanize }} requests a second, more than one in a hundred."
-          runbook_url: docs/troubleshooting.md#lockservicefails
+          summary: "More than 1% of requests to {{ $labels.instance }} fail with 5xx ({{ $value | humanize }} per second)."
+          runbook_url: docs/operations/troubleshooting.md#lockservicefails
 
       - alert: ZooKeeperSlow
         expr: histogram_quantile(0.99, sum by (le, instance) (rate(zookeeper_client_request_duration_seconds_bucket[5m]))) > 0.5
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "One in a hundred requests of {{ $labels.instance }} to ZooKeeper takes {{ $value | humanizeDuration }}."
-          runbook_url: docs/troubleshooting.md#zookeeperslow
+          summary: "The p99 latency of ZooKeeper requests from {{ $labels.instance }} is {{ $value | humanizeDuration }}."
+          runbook_url: docs/operations/troubleshooting.md#zookeeperslow
 
       - alert: LeasesExpire
         expr: >-
@@ -43,52 +43,52 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "Of the leases on {{ $labels.kind }} more than one in ten ends because nobody renewed it."
-          runbook_url: docs/troubleshooting.md#leasesexpire
+          summary: "More than 10% of the leases on {{ $labels.kind }} expire instead of being released."
+          runbook_url: docs/operations/troubleshooting.md#leasesexpire
 
       - alert: StaleTokens
-        expr: sum(increase(lockservice_fences_refused_total[10m])) > 0
+        expr: sum(increase(lockservice_fences_rejected_total[10m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "A holder went on writing after it had lost its lease. A fence stopped it."
-          runbook_url: docs/troubleshooting.md#staletokens
+          summary: "A fence rejected a stale token: a client kept writing after it had lost its lease."
+          runbook_url: docs/operations/troubleshooting.md#staletokens
 
       - alert: MessagesNotTaken
         expr: sum(lockservice_queues_ready) > 0 and sum(increase(lockservice_queues_messages_total{event="leased"}[15m])) == 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} messages are ready, and nobody has taken any for a quarter of an hour."
-          runbook_url: docs/troubleshooting.md#messagesnottaken
+          summary: "{{ $value }} messages are ready, but none has been dequeued for 15 minutes."
+          runbook_url: docs/operations/troubleshooting.md#messagesnottaken
 
       - alert: DeadLetters
         expr: sum(lockservice_queues_dead) > 0
         for: 5m
         labels: { severity: info }
         annotations:
-          summary: "{{ $value }} messages were delivered again and again, and never acknowledged."
-          runbook_url: docs/troubleshooting.md#deadletters
+          summary: "{{ $value }} messages are dead letters: they reached their delivery limit without being acknowledged."
+          runbook_url: docs/operations/troubleshooting.md#deadletters
 
       - alert: StoreFillsUp
         expr: max(lockservice_store_size_bytes) > 0.8 * max(lockservice_store_size_limit_bytes)
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value | humanize1024 }}B are stored, more than four fifths of what may be."
-          runbook_url: docs/troubleshooting.md#storefillsup
+          summary: "The store holds {{ $value | humanize1024 }}B, more than 80% of its quota."
+          runbook_url: docs/operations/troubleshooting.md#storefillsup
 
       - alert: NamesRunOut
         expr: max by (kind) (lockservice_store_names) > 0.8 * scalar(max(lockservice_store_names_limit))
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "There are {{ $value }} {{ $labels.kind }}, more than four fifths of what may be."
-          runbook_url: docs/troubleshooting.md#namesrunout
+          summary: "There are {{ $value }} {{ $labels.kind }}, more than 80% of the limit."
+          runbook_url: docs/operations/troubleshooting.md#namesrunout
 
       - alert: WaitersRunOut
         expr: lockservice_waiters > 0.8 * lockservice_waiters_limit
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} callers of {{ $labels.instance }} wait for {{ $labels.for }}, more than four fifths of what may."
-          runbook_url: docs/troubleshooting.md#waitersrunout
+          summary: "{{ $value }} requests on {{ $labels.instance }} are waiting for {{ $labels.for }}, more than 80% of the limit."
+          runbook_url: docs/operations/troubleshooting.md#waitersrunout

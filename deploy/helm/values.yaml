@@ -1,7 +1,7 @@
 image:
-  # Where your cluster finds the image that you have built.
+  # The repository that you pushed the image to.
   repository: lockservice
-  # Default: the chart's appVersion.
+  # Defaults to the chart's appVersion.
   tag: ""
 imagePullSecrets: []
 
@@ -12,44 +12,45 @@ resources:
 nodeSelector: {}
 tolerations: []
 
-# Settings of docs/configuration.md without their prefix, such as MaxWaiters: 5000. The instances restart one after another when they change.
+# Settings from docs/reference/settings.md without the LockService prefix, such as MaxWaiters: 5000. A change triggers a rolling update.
 settings: {}
-# More variables, as in a container's env: OTEL_EXPORTER_OTLP_ENDPOINT, for instance.
+# Additional environment variables in the format of a container's env, for example OTEL_EXPORTER_OTLP_ENDPOINT.
 extraEnv: []
 
-# Names of Secrets that you have made. Each is mounted at /secrets/KIND.
+# Names of existing Secrets. They are mounted at /secrets/principals, /secrets/tls and /secrets/zookeeper.
 secrets:
-  # With principals.json: who may call (docs/security.md).
+  # A Secret with principals.json, the API keys and their permissions. See docs/operations/security.md.
   principals: ""
-  # With tls.crt and tls.key: the service serves https instead of http.
+  # A Secret with tls.crt and tls.key. If set, the service uses HTTPS instead of HTTP.
   tls: ""
-  # With the files that settings name for a ZooKeeper of yours, such as ZooKeeperDigestPasswordFile: /secrets/zookeeper/password.
+  # A Secret with credentials for your own ZooKeeper. Refer to its files in settings, as in
+  # ZooKeeperDigestPasswordFile: /secrets/zookeeper/password.
   zookeeper: ""
 
 networkPolicy:
-  # Lets in the pods of this namespace, and of those with the label lockservice-client: "true". Give it to that of Prometheus, too.
+  # Allows traffic only from this namespace and from namespaces labeled lockservice-client: "true". Label the Prometheus namespace too.
   enabled: true
 
-# These two need the Prometheus Operator. The labels are those by which your Prometheus selects them.
+# serviceMonitor and prometheusRule need the Prometheus Operator. Set their labels to match your Prometheus's selectors.
 serviceMonitor:
   enabled: false
   labels: {}
-  # More fields of the endpoint: authorization with a key that has "read service/*", and tlsConfig.
+  # Additional fields of the scrape endpoint, such as tlsConfig, or authorization with a key that has the permission "read service/*".
   endpoint: {}
 prometheusRule:
   enabled: false
   labels: {}
-  # Where those on call find this page. Each alert links to its entry.
-  runbookUrl: docs/troubleshooting.md
+  # The URL at which you publish docs/operations/troubleshooting.md. Each alert links to its section.
+  runbookUrl: docs/operations/troubleshooting.md
 
-# Three servers on three machines. They are left out if settings.ZooKeeper names yours.
+# A three-server ensemble, which needs three nodes. It is not deployed if settings.ZooKeeper points to your own ensemble.
 zookeeper:
-  # Older ones than 3.9.4 can lose what they acknowledged: docs/guarantees.md.
+  # Versions before 3.9.4 can lose acknowledged writes. See docs/concepts/guarantees.md.
   image: zookeeper:3.9.4
-  # What may be stored follows from it: docs/limits.md. A pod may take twice as much.
+  # The JVM heap size, which determines the storage quotas (docs/reference/limits.md). The pod's memory limit is twice this value.
   heapMegabytes: 512
   storage: 20Gi
-  # Default: that of the cluster.
+  # Defaults to the cluster's default storage class.
   storageClassName: ""
   nodeSelector: {}
   tolerations: []

@@ -1,4 +1,4 @@
-"""What MkDocs needs to know of this repository: documents outside of docs/, and GitHub's kind of Markdown."""
+"""MkDocs hooks that add the pages outside docs/ to the site and adapt GitHub-flavored Markdown."""
 import pathlib
 import posixpath
 import re
@@ -7,9 +7,10 @@ from mkdocs.structure.files import File
 
 ROOT = pathlib.Path(__file__).parents[2]
 
-# Documents that stand elsewhere, and what they are called in the site.
+# Files outside docs/, and their paths in the site. The index of docs/ is renamed too, because the README of the project is the home page.
 ELSEWHERE = {
     "README.md": "index.md",
+    "docs/README.md": "contents.md",
     "ARCHITECTURE.md": "architecture.md",
     "CHANGELOG.md": "changelog.md",
     "LICENSE": "license.md",
@@ -25,11 +26,12 @@ ELSEWHERE = {
 CODE = re.compile(r"^(```.*?^```)$", re.MULTILINE | re.DOTALL)
 COMMENT = re.compile(r"^<!--.*-->\n", re.MULTILINE)
 LINK = re.compile(r"\[((?:[^\[\]]|\[[^\]]*\])*)\]\((?!\w+:|#)([^)#\s]*)(#[^)\s]*)?\)")
-# A line of a paragraph before a list or a table: GitHub needs no empty line between them.
+# A paragraph line directly before a list or table. MkDocs needs a blank line there, and GitHub does not.
 BEFORE_BLOCK = re.compile(r"^((?![-*] |[|#\s]|\d+\. ).+\n)(?=[-*] |\d+\. |\|)", re.MULTILINE)
 
 
 def on_files(files, config):
+    files.remove(files.get_file_from_path("README.md"))
     for source, name in ELSEWHERE.items():
         files.append(File.generated(config, name, abs_src_path=str(ROOT / source)))
     return files
@@ -44,7 +46,7 @@ def on_page_markdown(markdown, page, **_):
 
 
 def moved(link, source, name):
-    """The link as it is in the site; only its text if it leads to what is not there, such as code."""
+    """Rewrites a link for the site. A link to a file that is not in the site, such as source code, becomes plain text."""
     text, path, anchor = link.groups()
     target = posixpath.normpath(posixpath.join(posixpath.dirname(source), path))
     there = ELSEWHERE.get(target, target[5:] if target.startswith("docs/") and (ROOT / target).is_file() else None)

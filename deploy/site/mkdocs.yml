@@ -1,4 +1,4 @@
-# The documents as a site, with navigation and search. deploy/site/build.sh makes it.
+# The documentation site. Build it with deploy/site/build.sh.
 site_name: LockService
 site_description: Distributed locks, leader election, queues and rate limits over HTTP
 docs_dir: ../../docs
@@ -44,89 +44,92 @@ markdown_extensions:
   - toc:
       permalink: true
       slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } }
-# A wrong link, or a page that the navigation lacks, ends the build.
+# A broken link, or a page that is missing from nav, fails the build.
 validation:
   nav: { omitted_files: warn, not_found: warn, absolute_links: warn }
   links: { not_found: warn, anchors: warn, absolute_links: warn, unrecognized_links: warn }
 nav:
-  - Home: index.md
+  - Home:
+      - Overview: index.md
+      - All pages: contents.md
   - Tutorials:
-      - A cron job once per cluster: tutorials/cron-job.md
-      - A worker with a hot standby: tutorials/hot-standby.md
-      - A work queue with retries and dead letters: tutorials/work-queue.md
-      - One rate limit for ten API servers: tutorials/rate-limit.md
-      - From Redis SET NX: tutorials/from-redis.md
-      - From etcd: tutorials/from-etcd.md
-      - From Consul sessions: tutorials/from-consul.md
-      - From Curator: tutorials/from-curator.md
+      - Run a cron job once per cluster: tutorials/cron-job.md
+      - Run a worker with a hot standby: tutorials/hot-standby.md
+      - Build a work queue: tutorials/work-queue.md
+      - Share a rate limit between servers: tutorials/rate-limit.md
+      - Migrate from Redis: tutorials/from-redis.md
+      - Migrate from etcd: tutorials/from-etcd.md
+      - Migrate from Consul: tutorials/from-consul.md
+      - Migrate from Curator: tutorials/from-curator.md
   - Guides:
-      - Primitives:
-          - Locks: locks.md
-          - Semaphores and pools: semaphores.md
-          - Elections: elections.md
-          - Groups: groups.md
-          - Barriers: barriers.md
-          - Counters: counters.md
-          - Queues: queues.md
-          - Recurring messages: schedules.md
-          - Rate limits: rate-limits.md
-          - Once: once.md
-          - Fences: fences.md
-          - Shared configuration: shared-config.md
-          - Transactions: transactions.md
-      - Clients:
-          - Which client: clients.md
-          - Names: names.md
-          - Leases: leases.md
-          - Retries and errors: errors.md
-          - lockctl: lockctl.md
-          - .NET client: dotnet-client.md
-          - Python client: python-client.md
-          - TypeScript client: typescript-client.md
-          - Go client: go-client.md
-          - Examples to copy: examples.md
-          - One socket for many requests: socket.md
-          - Coding agents: agents.md
-          - Terraform: terraform.md
-          - Programs that use ZooKeeper: zookeeper-clients.md
-  - Operation:
-      - Deployment: deployment.md
-      - Settings: configuration.md
-      - Security: security.md
-      - Operation: operations.md
-      - Troubleshooting: troubleshooting.md
-      - Console: console.md
-      - Metrics: metrics.md
-      - Quotas and size limits: limits.md
-      - Backup and moving: moving.md
-      - Benchmarks: benchmarks.md
+      - Locks: guides/locks.md
+      - Counters: guides/counters.md
+      - Queues: guides/queues.md
+      - Errors, timeouts and retries: guides/errors-and-retries.md
+      - Semaphores: guides/semaphores.md
+      - Leader election: guides/leader-election.md
+      - Groups: guides/groups.md
+      - Barriers: guides/barriers.md
+      - Schedules: guides/schedules.md
+      - Rate limits: guides/rate-limits.md
+      - Once: guides/once.md
+      - Fences: guides/fences.md
+      - Shared configuration: guides/shared-config.md
+      - Transactions: guides/transactions.md
+  - Clients:
+      - Choosing a client: guides/clients.md
+      - .NET client: guides/dotnet-client.md
+      - Python client: python-client.md
+      - TypeScript client: typescript-client.md
+      - Go client: go-client.md
+      - Examples to copy: examples.md
+      - lockctl: guides/lockctl.md
+      - WebSocket: guides/websocket.md
+      - MCP server: guides/mcp.md
+      - Terraform: guides/terraform.md
+      - Curator and kazoo: guides/curator-and-kazoo.md
+      - Migrating: guides/migrating.md
+  - Operations:
+      - Deployment: operations/deployment.md
+      - Scaling: operations/scaling.md
+      - Security: operations/security.md
+      - Runbook: operations/runbook.md
+      - Monitoring: operations/monitoring.md
+      - Backup and restore: operations/backup-and-restore.md
+      - Troubleshooting: operations/troubleshooting.md
+      - Web console: operations/console.md
+      - Benchmarks: operations/benchmarks.md
+  - Concepts:
+      - How it works: concepts/how-it-works.md
+      - Leases: concepts/leases.md
+      - Guarantees: concepts/guarantees.md
+      - Glossary: concepts/glossary.md
   - Reference:
-      - All operations: reference/README.md
-      - Locks: reference/locks.md
-      - Leases: reference/leases.md
-      - Elections: reference/elections.md
-      - Semaphores: reference/semaphores.md
-      - Groups: reference/groups.md
-      - Counters: reference/counters.md
-      - Barriers: reference/barriers.md
-      - Configuration: reference/configuration.md
-      - Once: reference/once.md
-      - Rate limits: reference/rate-limits.md
-      - Fences: reference/fences.md
-      - Queues: reference/queues.md
-      - Schedules: reference/schedules.md
-      - Transactions: reference/transactions.md
-      - Idempotency: reference/idempotency.md
-      - Terraform: reference/terraform.md
-      - Dapr: reference/dapr.md
-      - Service: reference/service.md
-  - About:
-      - How it works: how-it-works.md
-      - Guarantees: guarantees.md
-      - Glossary: glossary.md
-      - Coming from etcd, Consul, Redis, Curator or Dapr: coming-from.md
-      - Versions: versions.md
-      - Changes: changelog.md
+      - HTTP API:
+          - All operations: reference/api/README.md
+          - Locks: reference/api/locks.md
+          - Leases: reference/api/leases.md
+          - Elections: reference/api/elections.md
+          - Semaphores: reference/api/semaphores.md
+          - Groups: reference/api/groups.md
+          - Counters: reference/api/counters.md
+          - Barriers: reference/api/barriers.md
+          - Configuration: reference/api/configuration.md
+          - Once: reference/api/once.md
+          - Rate limits: reference/api/rate-limits.md
+          - Fences: reference/api/fences.md
+          - Queues: reference/api/queues.md
+          - Schedules: reference/api/schedules.md
+          - Transactions: reference/api/transactions.md
+          - Terraform: reference/api/terraform.md
+          - Dapr: reference/api/dapr.md
+          - Service: reference/api/service.md
+      - Settings: reference/settings.md
+      - Limits and quotas: reference/limits.md
+      - Resource names: reference/names.md
+      - Versions: reference/versions.md
+  - Project:
+      - Changelog: changelog.md
       - Security policy: SECURITY.md
       - Contributing: CONTRIBUTING.md
       - Architecture: architecture.md

@@ -10,7 +10,7 @@
 {{ if .Values.secrets.tls }}https{{ else }}http{{ end }}
 {{- end }}
 
-{{/* The settings that follow from other values. Those in .Values.settings win. */}}
+{{/* Settings derived from other values. Entries in .Values.settings override them. */}}
 {{- define "lockservice.settings" -}}
 {{- $name := .Release.Name -}}
 Store: zookeeper
@@ -24,6 +24,6 @@ KeyFile: /secrets/principals/principals.json
 {{- $host := printf "%s.%s" $name .Release.Namespace }}
 AllowedHosts: {{ $name }},{{ $host }},{{ $host }}.svc,{{ $host }}.svc.cluster.local
 {{- else if not (or .Values.settings.TokenAuthority .Values.settings.TokenKeyFile) }}
-{{- fail "Say who may call: set secrets.principals, or settings.TokenAuthority, or settings.Anonymous=true for everybody who reaches the service." }}
+{{- fail "Configure authentication: set secrets.principals or settings.TokenAuthority, or set settings.Anonymous=true to give every client full access." }}
 {{- end }}
 {{- end }}

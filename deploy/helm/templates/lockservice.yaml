@@ -1,4 +1,4 @@
-# The service. Its instances keep nothing themselves, so there can be any number of them.
+# The instances are stateless, so the Deployment can have any number of replicas.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -9,7 +9,7 @@ spec:
   selector:
     matchLabels: {{ include "lockservice.labels" $ }}
   strategy:
-    # One comes before one goes.
+    # Start a new pod before stopping an old one.
     rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
   template:
     metadata:
@@ -20,12 +20,12 @@ spec:
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
-      # After preStop and SIGTERM an instance needs up to 10 s to answer those who wait.
+      # 5 s for the preStop hook, and up to 10 s for a graceful shutdown.
       terminationGracePeriodSeconds: 20
       securityContext:
         runAsNonRoot: true
         seccompProfile: { type: RuntimeDefault }
-      # Nodes without a zone count for no spread constraint. This holds for them, too.
+      # The spread constraints ignore nodes without a zone label. Anti-affinity spreads the pods on such nodes too.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -39,7 +39,7 @@ spec:
         - maxSkew: 1
           topologyKey: {{ . }}
           whenUnsatisfiable: ScheduleAnyway
-          # Those of an update are spread among themselves. Otherwise both may come to one machine, beside old ones that go.
+          # Spread each revision separately. Counting the old pods during an update could put all new pods on one node.
           matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels: {{ include "lockservice.labels" $ }}
@@ -49,7 +49,7 @@ spec:
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           env:
             {{- range $name, $value := mergeOverwrite (include "lockservice.settings" . | fromYaml) .Values.settings }}
-            {{- /* Helm would write a million as 1e+06. */}}
+            {{- /* toJson keeps Helm from formatting 1000000 as 1e+06. */}}
             - { name: LockService__{{ $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }} }
             {{- end }}
             {{- if .Values.secrets.tls }}
@@ -61,12 +61,12 @@ spec:
             - {{ toJson . }}
             {{- end }}
           lifecycle:
-            # It serves as ever until all nodes have taken it out of the Service.
+            # Keep serving until every node has removed this pod from the Service's endpoints.
             preStop:
               sleep: { seconds: 5 }
           ports:
             - { name: api, containerPort: 8080 }
-          # A restart does not bring ZooKeeper back. So only readiness asks for it.
+          # Only the readiness probe depends on ZooKeeper, because restarting the pod would not fix a ZooKeeper outage.
           livenessProbe:
             httpGet: { path: /livez, port: api, scheme: {{ include "lockservice.scheme" . | upper }} }
             periodSeconds: 10
@@ -117,7 +117,7 @@ spec:
     matchLabels: {{ include "lockservice.labels" $ }}
 {{- if .Values.networkPolicy.enabled }}
 ---
-# Pods of this namespace, and of those with the label lockservice-client: "true".
+# Allows traffic from this namespace and from namespaces labeled lockservice-client: "true".
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

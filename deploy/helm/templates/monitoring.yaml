@@ -5,7 +5,7 @@ metadata:
   name: {{ .Release.Name }}
   labels: {{ toJson .Values.serviceMonitor.labels }}
 spec:
-  # The alerts ask for the job "lockservice".
+  # The alerts expect the job label to be "lockservice".
   jobLabel: app.kubernetes.io/name
   selector:
     matchLabels: {{ include "lockservice.labels" . }}
@@ -20,5 +20,5 @@ metadata:
   name: {{ .Release.Name }}
   labels: {{ toJson .Values.prometheusRule.labels }}
 spec:
-  {{- .Files.Get "alerts.yaml" | replace "docs/troubleshooting.md" .Values.prometheusRule.runbookUrl | nindent 2 }}
+  {{- .Files.Get "alerts.yaml" | replace "docs/operations/troubleshooting.md" .Values.prometheusRule.runbookUrl | nindent 2 }}
 {{- end }}

@@ -1,7 +1,7 @@
 {{- if not .Values.settings.ZooKeeper }}
 {{- $name := printf "%s-zookeeper" .Release.Name }}
 {{- $heap := int .Values.zookeeper.heapMegabytes }}
-# Three ZooKeepers on different machines, each with a disk of its own. Any one of them may fail.
+# Three ZooKeeper servers on different nodes, each with its own volume. The ensemble tolerates the failure of one server.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -10,7 +10,7 @@ metadata:
 spec:
   serviceName: {{ $name }}
   replicas: 3
-  # None of them serves alone, so none waits for the one before it.
+  # No server becomes ready without a quorum, so starting the pods in order would deadlock.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
@@ -23,11 +23,11 @@ spec:
       nodeSelector: {{ toJson .Values.zookeeper.nodeSelector }}
       tolerations: {{ toJson .Values.zookeeper.tolerations }}
       terminationGracePeriodSeconds: 20
-      # A machine that fails can take a part of the cluster's DNS along. Those that are left ask again after 1 s instead of 5 s, and elect a leader.
+      # A failed node can take a DNS replica with it. Retry lookups after 1 s instead of 5 s, so that the leader election is not delayed.
       dnsConfig:
         options:
           - { name: timeout, value: "1" }
-      # The user 'zookeeper' of the image.
+      # The image's zookeeper user.
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -53,7 +53,7 @@ spec:
             - bash
             - -c
             - |
-              # Java remembers that a name was unknown, so each server waits for all three. Not for ever: two must serve without the third.
+              # Java caches failed DNS lookups, so wait until all three names resolve. Give up after 60 s: two servers are a quorum.
               for pod in 0 1 2; do
                 until getent hosts "{{ $name }}-$pod.{{ $name }}" || ((SECONDS > 60)); do sleep 1; done
               done
@@ -65,7 +65,7 @@ spec:
                 server.1={{ $name }}-0.{{ $name }}:2888:3888;2181
                 server.2={{ $name }}-1.{{ $name }}:2888:3888;2181
                 server.3={{ $name }}-2.{{ $name }}:2888:3888;2181
-            # One server of three, alone, must not serve.
+            # A server must never run in standalone mode, without a quorum.
             - { name: ZOO_STANDALONE_ENABLED, value: "false" }
             - { name: ZOO_TICK_TIME, value: "2000" }
             - { name: ZOO_INIT_LIMIT, value: "10" }
@@ -75,7 +75,7 @@ spec:
             - { name: ZOO_AUTOPURGE_PURGEINTERVAL, value: "1" }
             - { name: ZOO_ADMINSERVER_ENABLED, value: "false" }
             - { name: ZOO_4LW_COMMANDS_WHITELIST, value: "srvr,ruok,conf,envi" }
-            # Sessions may be as short and as long as the service can ask for. A pod can start before its own name is known.
+            # Allow the whole range of SessionTimeoutMs. Listen on all addresses, because a pod can start before its own name resolves.
             - { name: ZOO_CFG_EXTRA, value: "minSessionTimeout=1000 maxSessionTimeout=60000 quorumListenOnAllIPs=true" }
             - { name: JVMFLAGS, value: "-Xmx{{ $heap }}m -Dzookeeper.extendedTypesEnabled=true" }
           ports:
@@ -83,7 +83,7 @@ spec:
             - { name: quorum, containerPort: 2888 }
             - { name: election, containerPort: 3888 }
           readinessProbe:
-            # A server without a quorum answers too, but has no mode.
+            # A server without a quorum also responds to "srvr", but reports no mode.
             exec:
               command: ["bash", "-c", "exec 3<> /dev/tcp/127.0.0.1/2181 && printf srvr >&3 && grep -q ^Mode: <&3"]
             periodSeconds: 5
@@ -116,7 +116,7 @@ metadata:
   labels: {{ include "lockservice.zookeeperLabels" $ }}
 spec:
   clusterIP: None
-  # They must find each other before they can serve.
+  # The servers must resolve each other before they can become ready.
   publishNotReadyAddresses: true
   selector: {{ include "lockservice.zookeeperLabels" $ }}
   ports:
@@ -133,7 +133,7 @@ spec:
   selector:
     matchLabels: {{ include "lockservice.zookeeperLabels" $ }}
 ---
-# Whoever reaches ZooKeeper can do everything without the service: only its instances and the servers themselves may.
+# Direct access to ZooKeeper bypasses the service's permissions, so only the service and the other servers may connect.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

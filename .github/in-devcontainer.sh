@@ -1,0 +1,7 @@
+#!/bin/sh
+# Runs a command in the dev container, from the repository root. GitHub's runners are Ubuntu, and the integration tests need Debian 12.
+set -eu
+
+docker build --file .devcontainer/Dockerfile --tag lockservice-dev .
+# --init reaps the processes that tests kill. SYS_PTRACE lets the fault tests slow a disk down with strace.
+exec docker run --rm --init --cap-add SYS_PTRACE --shm-size 1g --env CI --volume "$PWD:/repository" --workdir /repository lockservice-dev "$@"

@@ -1,0 +1,60 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+env:
+  DOTNET_NOLOGO: 1
+  DOTNET_CLI_TELEMETRY_OPTOUT: 1
+
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: dotnet test
+      # On macOS, /bin/sh is bash 3.2 and the tools are BSD's, which the integration tier can only imitate.
+      - name: Run the shell example
+        if: runner.os != 'Windows'
+        run: |
+          dotnet run --no-build --project src/LockService.Api &
+          curl --fail --silent --retry 60 --retry-delay 1 --retry-all-errors http://localhost:8080/readyz
+          examples/hold-lock.sh 'smoke/test' sleep 25
+          curl --fail --silent http://localhost:8080/v1/locks/smoke%2Ftest | grep '"held":false'
+
+  format:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: dotnet tool restore
+      - run: dotnet csharpier check .
+
+  integration:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - run: .github/in-devcontainer.sh tests/run.sh
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: integration-test-results
+          path: artifacts/test-results

@@ -1,0 +1,117 @@
+# Two independent shards behind HAProxy. Each shard has two instances and its own three-server ZooKeeper ensemble.
+#
+#   docker compose -f deploy/shards/compose.yaml up --wait
+#
+# The base URLs are http://localhost:8080/shard-a and http://localhost:8080/shard-b. See docs/operations/scaling.md.
+name: lockservice-shards
+
+x-instance: &instance
+  build:
+    context: ../..
+  restart: unless-stopped
+  # A graceful shutdown takes up to 10 s.
+  stop_grace_period: 15s
+  read_only: true
+  tmpfs: [/tmp]
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
+x-instance-environment: &instance-environment
+  LockService__Store: zookeeper
+  # No authentication: every client has full access. Before you expose the port, set LockService__KeyFile instead. See docs/operations/security.md.
+  LockService__Anonymous: "true"
+  LockService__AllowedHosts: proxy
+  # Docker's default address pools. Only the proxy publishes a port.
+  LockService__TrustedProxies: 172.16.0.0/12,192.168.0.0/16
+  # Gives HAProxy time to notice that an instance is stopping.
+  LockService__DrainDelayMs: "3000"
+
+# The image, health check and settings of the ZooKeeper servers come from ../compose.yaml.
+x-zookeeper: &zookeeper
+  extends: { file: ../compose.yaml, service: zookeeper1 }
+
+x-shard-a: &shard-a
+  <<: *instance
+  environment:
+    <<: *instance-environment
+    LockService__PathBase: /shard-a
+    LockService__ZooKeeper: zookeeper-a1:2181,zookeeper-a2:2181,zookeeper-a3:2181
+  depends_on:
+    zookeeper-a1: { condition: service_healthy }
+    zookeeper-a2: { condition: service_healthy }
+    zookeeper-a3: { condition: service_healthy }
+
+x-shard-b: &shard-b
+  <<: *instance
+  environment:
+    <<: *instance-environment
+    LockService__PathBase: /shard-b
+    LockService__ZooKeeper: zookeeper-b1:2181,zookeeper-b2:2181,zookeeper-b3:2181
+  depends_on:
+    zookeeper-b1: { condition: service_healthy }
+    zookeeper-b2: { condition: service_healthy }
+    zookeeper-b3: { condition: service_healthy }
+
+services:
+  proxy:
+    image: haproxy:3.2
+    restart: unless-stopped
+    volumes: ["./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
+    ports:
+      # Reachable from this machine only.
+      - "127.0.0.1:8080:8080"
+    # Only the start order, so that HAProxy can resolve the names at once. It keeps serving one shard while the other is down.
+    depends_on: [shard-a-1, shard-a-2, shard-b-1, shard-b-2]
+
+  shard-a-1: *shard-a
+  shard-a-2: *shard-a
+  shard-b-1: *shard-b
+  shard-b-2: *shard-b
+
+  zookeeper-a1:
+    <<: *zookeeper
+    environment:
+      ZOO_MY_ID: 1
+      ZOO_SERVERS: &ensemble-a server.1=zookeeper-a1:2888:3888;2181 server.2=zookeeper-a2:2888:3888;2181 server.3=zookeeper-a3:2888:3888;2181
+    volumes: ["a1-data:/data", "a1-log:/datalog"]
+
+  zookeeper-a2:
+    <<: *zookeeper
+    environment: { ZOO_MY_ID: 2, ZOO_SERVERS: *ensemble-a }
+    volumes: ["a2-data:/data", "a2-log:/datalog"]
+
+  zookeeper-a3:
+    <<: *zookeeper
+    environment: { ZOO_MY_ID: 3, ZOO_SERVERS: *ensemble-a }
+    volumes: ["a3-data:/data", "a3-log:/datalog"]
+
+  zookeeper-b1:
+    <<: *zookeeper
+    environment:
+      ZOO_MY_ID: 1
+      ZOO_SERVERS: &ensemble-b server.1=zookeeper-b1:2888:3888;2181 server.2=zookeeper-b2:2888:3888;2181 server.3=zookeeper-b3:2888:3888;2181
+    volumes: ["b1-data:/data", "b1-log:/datalog"]
+
+  zookeeper-b2:
+    <<: *zookeeper
+    environment: { ZOO_MY_ID: 2, ZOO_SERVERS: *ensemble-b }
+    volumes: ["b2-data:/data", "b2-log:/datalog"]
+
+  zookeeper-b3:
+    <<: *zookeeper
+    environment: { ZOO_MY_ID: 3, ZOO_SERVERS: *ensemble-b }
+    volumes: ["b3-data:/data", "b3-log:/datalog"]
+
+volumes:
+  a1-data:
+  a1-log:
+  a2-data:
+  a2-log:
+  a3-data:
+  a3-log:
+  b1-data:
+  b1-log:
+  b2-data:
+  b2-log:
+  b3-data:
+  b3-log:
